@@ -8,12 +8,16 @@ from releases import FOLDER, cluster, martlet, query, sh
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
+UNITS = {WORKER: "ledger", "n2": "books"}
 PKI = "/etc/martlet/pki"
-LEDGER = """\
+# Each start notes the address of its machine.
+UNIT = """\
 [Service]
 DynamicUser=yes
-StateDirectory=ledger
-ExecStart=sh -c 'hostname >>$STATE_DIRECTORY/log; sleep 9999'
+StateDirectory={name}
+ExecStart=sh -c 'ip -brief address >>$STATE_DIRECTORY/log; sleep 9999'
+[X-Fleet]
+MachineID={machine}
 """
 
 
@@ -66,13 +70,30 @@ def renew(original, copy):
     assert identity(original) == before and not set(identity(copy)) & set(before)
     assert addresses()[original] == f"10.99.0.{original[1:]}"
     await_health()
+    name = UNITS[original]
+    starts = sh(copy, f"cat /var/lib/copied-from-{original}/state/private/{name}/log")
+    assert f"10.99.0.{original[1:]}/" in starts and f"10.99.0.{copy[1:]}/" not in starts, starts
+    assert sh(copy, f"ls -d /var/lib/{name} /var/lib/private/{name} || true") == ""
+    assert {(row["machine"], row["state"]) for row in query("volume", "list")} == {(one, "current") for one in UNITS}
+    assert is_active(original, name) and not is_active(copy, name)
+
+
+def expire_certificate(name):
+    """Replaces it with one that was issued 100 days ago."""
+    own, pki = FOLDER / "machine.pem", FOLDER / "cluster" / "pki"
+    own.write_text(sh(name, f"systemctl stop martlet-provision; cat {PKI}/machine.crt {PKI}/machine.key"))
+    x509 = ["faketime", "-f", "-100d", "openssl", "x509", "-copy_extensions", "copy"]
+    request = subprocess.check_output([*x509, "-x509toreq", "-in", own, "-signkey", own], text=True)
+    sign = [*x509, "-req", "-CA", pki / "ca.crt", "-CAkey", pki / "ca.key", "-days", "90"]
+    write(name, f"{PKI}/machine.crt", subprocess.check_output(sign, input=request, text=True, stderr=subprocess.PIPE))
 
 
 def setup():
     cluster(len(MEMBERS), workers=1)
-    (FOLDER / "ledger.service").write_text(LEDGER + f"[X-Fleet]\nMachineID={WORKER}\n")
-    martlet("unit", "start", FOLDER / "ledger.service")
-    until("the volume is measured", lambda: "ledger" in sh(WORKER, "cat /var/lib/martlet/scheduler/.state* || true"))
+    for machine, name in UNITS.items():
+        (FOLDER / f"{name}.service").write_text(UNIT.format(name=name, machine=machine))
+        martlet("unit", "start", FOLDER / f"{name}.service")
+    until("the volumes are measured", lambda: sum(bool(row["size"]) for row in query("volume", "list") or []) == 2)
 
 
 @slow
@@ -80,12 +101,8 @@ def test_every_daemon_recovers_from_certificates_that_expired_while_all_was_off(
     everyone = [*MEMBERS, WORKER]
     write("n1", "/etc/martlet/update-server.conf", "dashboard = 0.0.0.0:2389\n")
     node("n1", "systemctl", "enable", "--now", "martlet-update-server")
-    authority = ["-CA", FOLDER / "cluster/pki/ca.crt", "-CAkey", FOLDER / "cluster/pki/ca.key"]
     for name in everyone:
-        certificate = sh(name, f"systemctl stop martlet-provision; cat {PKI}/machine.crt")
-        resign = ["faketime", "-f", "-100d", "openssl", "x509", *authority, "-days", "90"]
-        expired = subprocess.run(resign, input=certificate, capture_output=True, text=True, check=True).stdout
-        write(name, f"{PKI}/machine.crt", expired)
+        expire_certificate(name)
     for name in everyone:
         rig("poweroff", name)
     # The worker comes first, and finds nobody to renew its certificate.
@@ -125,11 +142,7 @@ def test_the_copy_of_a_worker_becomes_a_new_machine_without_the_volumes():
         refused = node("n5", "martlet", "machine", "reset", "--local", "--new-name", name, "--yes", check=False)
         assert refused.returncode == 1 and reason in refused.stderr, refused.stderr
     renew(WORKER, "n5")
-    aside = "/var/lib/copied-from-n4"
-    assert sh("n5", f"cat {aside}/volumes/notes/_data/text; head -1 {aside}/state/private/ledger/log") == "old\nn4"
-    assert sh("n5", "podman volume ls --quiet; ls -d /var/lib/ledger /var/lib/private/ledger || true") == ""
-    assert [(row["machine"], row["state"]) for row in query("volume", "list")] == [(WORKER, "current")]
-    assert is_active(WORKER, "ledger.service") and not is_active("n5", "ledger.service")
+    assert sh("n5", "cat /var/lib/copied-from-n4/volumes/notes/_data/text; podman volume ls --quiet") == "old"
 
 
 @slow
