@@ -16,6 +16,8 @@ import Testing
 
 private struct Run {
     var generator: SeededGenerator
+    /// Decides which checkpoints find no disk space.
+    var failures: SeededGenerator
     var model = Model()
     var store: MVCC
     /// Applies the same and never makes a checkpoint.
@@ -31,6 +33,7 @@ private struct Run {
 
     init(seed: UInt64) {
         generator = SeededGenerator(seed: seed, name: "model")
+        failures = SeededGenerator(seed: seed, name: "failures")
         keys = [4, 12, 60, 400][Int(seed % 4)]
         store = MVCC(tables: tables)
         twin = MVCC(tables: MemoryTables())
@@ -48,7 +51,7 @@ private struct Run {
         case 76..<79: try revoke()
         case 79..<82: try keepAlive()
         case 82..<85: tick()
-        case 85..<93: turnCheckpoint()
+        case 85..<93: try turnCheckpoint()
         case 93..<94: try restart()
         case 94..<95: try crash()
         default: try compareSome()
@@ -221,25 +224,41 @@ private struct Run {
         twin.begin(clusterTime: model.time)
     }
 
-    mutating func turnCheckpoint() {
+    mutating func turnCheckpoint() throws {
         guard let (under, model, twin) = checkpoint else {
             checkpoint = (store.freeze(), self.model, self.twin)
+            return
+        }
+        guard failures.below(2) == 0 else {
+            try compareUnwritten(under)
+            checkpoint = (store.freeze(again: true), self.model, self.twin)
             return
         }
         let next = tables.copy()
         under.write(into: next)
         if generator.below(4) == 0 { under.write(into: next) }
+        try #require(Audit(of: next, limit: 3).faults == [])
         store.thaw(tables: next)
         tables = next
         durable = (model, twin)
         checkpoint = nil
     }
 
+    /// A backup of a checkpoint that found no space holds what the checkpoint would have written.
+    func compareUnwritten(_ checkpoint: Checkpoint) throws {
+        func records(_ tables: any Tables) -> [UInt8] {
+            var cursor: SnapshotCodec.Cursor?
+            return SnapshotCodec.next(from: tables, after: &cursor, limit: .max) ?? []
+        }
+        let written = tables.copy()
+        checkpoint.write(into: written)
+        try #require(records(checkpoint.applied(over: tables)) == records(written))
+    }
+
     /// Everything is saved first.
     mutating func restart() throws {
-        if checkpoint != nil { turnCheckpoint() }
-        turnCheckpoint()
-        turnCheckpoint()
+        while checkpoint != nil { try turnCheckpoint() }
+        repeat { try turnCheckpoint() } while checkpoint != nil
         switch generator.below(4) {
         case 0: tables = tables.asEarlierProgramsWrote()
         case 1: tables = try tables.asSnapshot()

@@ -4,7 +4,7 @@ import Wire
 
 @testable import Simulation
 
-/// Full disks in a cluster of three, with no other fault.
+/// Full disks, with no other fault.
 @Suite struct FullDiskTests {
     /// The outcomes of the writes that were sent once the alarms stood. The run fails unless every
     /// member catches up, and the alarms clear, when there is space again.
@@ -24,6 +24,17 @@ import Wire
         let outcomes = try writes(withFull: [full])
         #expect(!outcomes.contains(.refused(.noSpace)))
         #expect(outcomes.contains { if case .answered = $0 { true } else { false } })
+    }
+
+    /// The run fails if the follower cannot catch up, or if deleting and compacting frees no space.
+    @Test(arguments: [1, 3], 1...4 as ClosedRange<UInt64>)
+    func finiteDisksAreFilledAndFreed(members: Int, seed: UInt64) throws {
+        var options = Simulation.Options(seed: seed, members: members)
+        options.fillsDisks = true
+        let world = World(options)
+        try world.run()
+        #expect(world.spaceScript?.phase == .refill)
+        #expect(world.statistics.snapshots >= (members > 1 ? 1 : 0))
     }
 
     @Test func writesAreRefusedWithoutOne() throws {

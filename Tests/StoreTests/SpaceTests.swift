@@ -173,6 +173,48 @@ import Wire
         #expect(node.store.alarms.isEmpty)
     }
 
+    @Test(arguments: [
+        (60, 0, false, false), (60, 0, true, true), (40, 0, true, false),
+        (60, 100_000, false, true),
+    ])
+    func thereIsRoomForADeletionAndASnapshot(used: Int, keys: Int, hasPeers: Bool, isShort: Bool) {
+        let headroom = DiskHeadroom(
+            used: UInt64(used) << 20, available: UInt64(100 - used) << 20, keys: keys,
+            floor: 24 << 20, receivesSnapshots: hasPeers)
+        #expect(headroom.isShort == isShort && (headroom.used > headroom.limit) == isShort)
+    }
+
+    @Test func aCheckpointWithoutSpaceIsAnAlarmUntilOneIsWritten() throws {
+        let node = node(quota: 0)
+        node.put("a", "1")
+        node.finishAll()
+        node.store.checkpointing.isDue = true
+        node.isStateSlow = true
+        node.turn()
+        node.failCheckpoint()
+        #expect(try node.errorMessage(node.put("b", "1")).contains("cannot write a checkpoint"))
+        measure(node)
+        #expect(node.store.alarms.map(\.kind) == [.disk])
+        #expect(try node.get("a") == "1")
+        node.isStateSlow = false
+        for _ in 0..<3 { measure(node) }
+        #expect(node.store.activeAlarms.isEmpty && node.count(.current) == 1)
+    }
+
+    /// The alarm cannot go through the log.
+    @Test func aMemberThatCannotWriteItsWALSaysSo() throws {
+        let node = node(quota: 0)
+        let put = node.put("a", "1")
+        node.step(.logOutOfSpace)
+        #expect(node.store.alarms.isEmpty && node.store.activeAlarms.map(\.kind) == [.disk])
+        #expect(node.store.alarmChecks(except: []).count == 1)
+        #expect(try node.errorMessage(node.put("b", "1")).contains("cannot write its WAL"))
+        let delete = node.sendRequest(.deleteRange, DeleteRangeRequest(key: [97]).encoded)
+        #expect(try node.code(delete) == .noSpace)
+        node.finishAll()
+        #expect(node.types(put) == [.response] && node.store.activeAlarms.isEmpty)
+    }
+
     @Test func withoutMeasureThereIsNoAlarm() {
         let node = node(quota: 0)
         for _ in 0..<30 { node.advance(100) }

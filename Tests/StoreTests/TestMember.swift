@@ -164,6 +164,12 @@ final class TestMember {
         return true
     }
 
+    /// The checkpoint that was asked for finds no disk space.
+    func failCheckpoint() {
+        stateJobs.removeFirst()
+        step(.checkpointOutOfSpace)
+    }
+
     /// WAL jobs complete, but database jobs do not.
     var isStateSlow = false
 

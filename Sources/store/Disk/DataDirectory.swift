@@ -257,7 +257,8 @@ extension DataDirectory {
     package func stateFileBytes() -> UInt64 {
         var status = stat()
         guard unsafe lstat(folder.path(of: Engine.name), &status) == 0 else { return 0 }
-        return UInt64(status.st_size)
+        // The file has holes where `Engine.releaseFreePages` made them.
+        return min(UInt64(status.st_size), UInt64(status.st_blocks) * 512)
     }
 }
 

@@ -108,8 +108,12 @@ package final class Engine: Sendable {
 
     /// The newest checkpoint as chunks, or what changed in it since a revision, whatever is
     /// committed meanwhile.
-    package func snapshot(since: Revision? = nil) throws(DiskFailure) -> StateSnapshot {
-        StateSnapshot(try tables(), since: since)
+    ///
+    /// - Parameter unwritten: a later checkpoint that found no space, which the snapshot includes.
+    package func snapshot(
+        since: Revision? = nil, with unwritten: Checkpoint? = nil
+    ) throws(DiskFailure) -> StateSnapshot {
+        StateSnapshot(try tables(), since: since, with: unwritten)
     }
 
     /// Writes all of the checkpoint or nothing of it; durable when it returns. After `noSpace` it

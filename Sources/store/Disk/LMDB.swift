@@ -79,11 +79,37 @@ internal import Synchronization
 
     func file() throws(DiskFailure) -> SharedFile { SharedFile(try descriptor()) }
 
-    private func descriptor() throws(DiskFailure) -> Descriptor {
+    func descriptor() throws(DiskFailure) -> Descriptor {
         var number: mdb_filehandle_t = 0
         let code = unsafe mdb_env_get_fd(pointer, &number)
         guard code == 0 else { throw .of("read", path, code) }
         return try Descriptor(copying: number, path: path)
+    }
+
+    /// The size of a page, and the number of pages up to the last one of the newest checkpoint.
+    var extent: (pageBytes: Int, pages: Int) {
+        var (facts, info) = unsafe (MDB_stat(), MDB_envinfo())
+        unsafe _ = mdb_env_stat(pointer, &facts)
+        unsafe _ = mdb_env_info(pointer, &info)
+        return unsafe (Int(facts.ms_psize), Int(info.me_last_pgno) + 1)
+    }
+
+    /// The oldest transaction that a view still sees; nil if there is no view.
+    var oldestReader: UInt64? {
+        // After a heading, each line is "PID THREAD TRANSACTION", with "-" for no transaction.
+        var oldest: UInt64?
+        let code = unsafe withUnsafeMutablePointer(to: &oldest) { context in
+            unsafe mdb_reader_list(
+                pointer,
+                { line, context in
+                    let words = unsafe String(cString: line!).split(whereSeparator: \.isWhitespace)
+                    guard let number = words.last.flatMap({ UInt64($0) }) else { return 0 }
+                    let oldest = unsafe context!.assumingMemoryBound(to: UInt64?.self)
+                    unsafe oldest.pointee = unsafe min(oldest.pointee ?? .max, number)
+                    return 0
+                }, context)
+        }
+        return code < 0 ? nil : oldest
     }
 
     /// What was written may be there in part; see `WriteIntent`. Nobody may begin to read meanwhile.
@@ -306,13 +332,17 @@ struct Parts {
         unsafe (pointer, last, walk) = (nil, nil, nil)
         let code = unsafe mdb_txn_commit(ending)
         guard code != 0 else { return }
-        // LMDB calls a write that was cut short an IO fault; on a full disk it is none: all of the
-        // transaction is written again when there is space.
-        let isFull =
-            code == EIO && (DataDirectory.freeBytes(path) ?? .max) < Disk.Limits.nothingFree
-        let failure = DiskFailure.of("sync", path, isFull ? ENOSPC : code)
+        let failure = writeFailure("sync", code)
         if case .io(let fault) = failure { throw .syncFailed(fault) }
         throw failure
+    }
+
+    /// LMDB calls a write that was cut short an IO fault; on a full disk it is none: all of the
+    /// transaction is written again when there is space. A large one writes before its commit, too.
+    private func writeFailure(_ action: String, _ code: Int32) -> DiskFailure {
+        let isFull =
+            code == EIO && (DataDirectory.freeBytes(path) ?? .max) < Disk.Limits.nothingFree
+        return .of(action, path, isFull ? ENOSPC : code)
     }
 
     /// A reading one moves on to what was committed last.
@@ -379,7 +409,7 @@ struct Parts {
             return unsafe mdb_cursor_put(cursor, &key, &place, UInt32(flags))
         }
         if condition != .none, code == MDB_KEYEXIST { return false }
-        if code != 0 { failure = .of("write to", path, code) }
+        if code != 0 { failure = writeFailure("write to", code) }
         guard failure == nil, let target = unsafe place.mv_data else { return true }
         unsafe count(target, value.count)
         unsafe value.withUnsafeBytes { source in
@@ -429,7 +459,7 @@ struct Parts {
             var key = unsafe key
             return unsafe mdb_del(pointer, database, &key, nil)
         }
-        if code != 0, code != MDB_NOTFOUND { failure = .of("write to", path, code) }
+        if code != 0, code != MDB_NOTFOUND { failure = writeFailure("write to", code) }
     }
 
     /// Which snapshot it sees, or makes.
@@ -540,6 +570,13 @@ struct Parts {
     var value: Bytes {
         @_lifetime(borrow self) borrowing get {
             unsafe _overrideLifetime(transaction.value(of: bytes(foundValue)), borrowing: self)
+        }
+    }
+
+    /// The value in one of LMDB's own tables, which have no checksums.
+    var rawValue: Bytes {
+        @_lifetime(borrow self) borrowing get {
+            unsafe _overrideLifetime(bytes(foundValue), borrowing: self)
         }
     }
 

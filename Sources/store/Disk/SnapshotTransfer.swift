@@ -6,21 +6,23 @@ package import MVCC
 /// one thread at a time.
 package final class StateSnapshot: @unchecked Sendable {
     /// What it reads from: its mark and membership are to be found there.
-    package let tables: LMDBTables
+    package let tables: any Tables
+    private let file: LMDBTables
     /// After which record the next chunk begins; nil: at the start.
     package var cursor: SnapshotCodec.Cursor?
 
     /// Only what changed since this revision; nil: everything.
     package let since: Revision?
 
-    init(_ tables: LMDBTables, since: Revision?) {
-        self.tables = tables
+    init(_ file: LMDBTables, since: Revision?, with unwritten: Checkpoint?) {
+        file.isVerifying = true
+        self.file = file
         self.since = since
-        tables.isVerifying = true
+        tables = unwritten?.applied(over: file) ?? file
     }
 
     /// A record that was read did not verify: what was read must not be passed on.
-    package var isDamaged: Bool { tables.damage > 0 }
+    package var isDamaged: Bool { file.damage > 0 }
 
     /// At most about `limit` bytes of records; nil at the end.
     package func next(limit: Int) -> [UInt8]? {

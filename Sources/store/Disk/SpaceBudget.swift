@@ -4,7 +4,7 @@ internal import WAL
 /// How much of a volume a member uses for its WAL and keeps free.
 ///
 /// Each size is a share of the volume, up to a maximum that all of them reach at about 2 GiB. On
-/// 128 MiB this leaves about half of the volume for the database.
+/// 128 MiB this leaves over half of the volume for the database and any copy of it.
 package struct SpaceBudget: Equatable, Sendable {
     package let segmentBytes: Int
     /// The most unused segments that are kept for reuse.

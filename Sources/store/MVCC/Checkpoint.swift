@@ -5,10 +5,13 @@ internal import Base
 package struct Checkpoint: Sendable {
     let meta: Meta
     let overlay: Overlay
-    let leases: Leases.Changes
+    /// One for each attempt that had any, oldest first.
+    let leases: [Leases.Changes]
     let membership: [UInt8]
     let records: Records.RecordOverlay
     let keyCounts: [KeyCountIndex.Change]
+    /// The attempt before it found no disk space.
+    var isRetry = false
 
     /// The log entry up to which the tables will hold the state.
     package var mark: Mark { meta.mark }
@@ -17,18 +20,29 @@ package struct Checkpoint: Sendable {
     /// Writes everything, and removes a bounded part of what was compacted.
     package func write(into tables: some WritableTables) {
         let before = Meta.read(from: tables)
-        tables.walk(.current)
-        let replaced = writeKeys(into: tables)
-        // Once: when all of this is written again, what was there is replaced already.
-        if before.revision < meta.revision { writeEvents(replaced, into: tables) }
+        let omitsCompacted = isRetry && before.revision < meta.compacted
+        if omitsCompacted {
+            writeUncompacted(into: tables)
+        } else {
+            tables.walk(.current)
+            let replaced = writeKeys(into: tables)
+            // An attempt that was reported as failed may have written its events all the same.
+            writeEvents(from: before.revision.next, replaced, into: tables)
+        }
         tables.walk(nil)
-        for lease in leases.ended { tables.delete(.leases, Layout.lease(lease).span) }
-        for lease in leases.written { write(lease, into: tables) }
+        for changes in leases {
+            for lease in changes.ended { tables.delete(.leases, Layout.lease(lease).span) }
+            for lease in changes.written { write(lease, into: tables) }
+        }
         records.write(into: tables)
         for change in keyCounts { change.write(into: tables) }
         var meta = meta
         meta.purged = before.purged
-        purge(&meta, in: tables)
+        if omitsCompacted {
+            purgeAll(&meta, in: tables)
+        } else {
+            purge(&meta, after: before, in: tables)
+        }
         put(Meta.key, meta.encoded, into: tables)
         put(Meta.membershipKey, membership, into: tables)
     }
@@ -58,7 +72,7 @@ package struct Checkpoint: Sendable {
         return replaced
     }
 
-    private func keyNumber(of number: UInt32) -> Int { Int(overlay.versions[number].key) }
+    func keyNumber(of number: UInt32) -> Int { Int(overlay.versions[number].key) }
 
     /// Tells the tables of keys that are about to be written.
     private func foresee(_ numbers: Swift.Span<UInt32>, in tables: some WritableTables) {
@@ -68,11 +82,13 @@ package struct Checkpoint: Sendable {
         tables.prefetch(keys, toWrite: true)
     }
 
-    private func writeEvents(_ replaced: [Bookmark], into tables: some WritableTables) {
+    private func writeEvents(
+        from first: Revision, _ replaced: [Bookmark], into tables: some WritableTables
+    ) {
         let next = successors()
         var event: [UInt8] = []
         var historyIndex = HistoryIndexWriter()
-        for number in 0..<UInt32(overlay.versions.count) {
+        for number in UInt32(overlay.versions.first(from: first))..<UInt32(overlay.versions.count) {
             overlay.versions.prefetch(behind: number)
             prefetch(replaced, behind: number, in: tables)
             let version = overlay.versions[number]
@@ -106,7 +122,7 @@ package struct Checkpoint: Sendable {
     }
 
     /// When the key of each version was written next.
-    private func successors() -> [Layout.Order?] {
+    func successors() -> [Layout.Order?] {
         var next = [Layout.Order?](repeating: nil, count: overlay.versions.count)
         for number in 0..<UInt32(overlay.versions.count) {
             let version = overlay.versions[number]
@@ -117,7 +133,7 @@ package struct Checkpoint: Sendable {
     }
 
     /// The tables' version of a key leaves its lease.
-    private func detach(_ bookmark: Bookmark, in tables: some WritableTables) {
+    func detach(_ bookmark: Bookmark, in tables: some WritableTables) {
         var replaced: Layout.Header?
         tables.visit(bookmark) { record in
             if !record.isEmpty { replaced = Layout.Header(record) }
@@ -128,7 +144,7 @@ package struct Checkpoint: Sendable {
     }
 
     /// The newest version of a key.
-    private func write(_ number: UInt32, into tables: some WritableTables) {
+    func write(_ number: UInt32, into tables: some WritableTables) {
         let key = overlay.versions.key(of: number)
         var record: [UInt8] = []
         record.reserveCapacity(Layout.Header.size + Int(overlay.versions[number].valueCount))
@@ -139,7 +155,7 @@ package struct Checkpoint: Sendable {
         tables.put(.attachments, Layout.attachment(header.facts.lease, header.order).span, key)
     }
 
-    private func append(_ number: UInt32, to record: inout [UInt8]) {
+    func append(_ number: UInt32, to record: inout [UInt8]) {
         Layout.Header(overlay.versions[number]).append(to: &record)
         record.append(overlay.versions.value(of: number))
     }
@@ -157,7 +173,8 @@ package struct Checkpoint: Sendable {
 //
 // Every event before the compacted revision replaced at most one version of its key that is still
 // there, for the events before it removed the earlier ones. That version goes, and the event, and if
-// the event was a deletion, the tombstone: from then on nothing hides behind it.
+// the event was a deletion, the tombstone: from then on nothing hides behind it. The events of the
+// compacted revision itself stay for watches, but lose the versions that they replaced.
 extension Checkpoint {
     /// Compacted events, and what goes with them besides the versions that they hold.
     private struct Removals {
@@ -177,20 +194,63 @@ extension Checkpoint {
         var isWhole: Bool
     }
 
-    private func purge(_ meta: inout Meta, in tables: some WritableTables) {
+    private func purge(_ meta: inout Meta, after before: Meta, in tables: some WritableTables) {
         var left = Limits.removalsPerCheckpoint + 2 * overlay.versions.count
-        while left > 0 {
-            let removals = removals(
-                after: meta.purged, limit: min(left, Limits.removalBatch), in: tables)
-            guard removals.count > 0 else { return }
-            let (from, to) = (Layout.event(meta.purged), Layout.event(removals.last.next))
-            tables.delete(.events, from: from.span, to: to.span)
-            for (hash, order) in removals.historyIndex { tables.deleteIndexEntry(hash, order) }
-            for removal in removals.others { remove(removal, in: tables) }
+        while left > 0, let count = purge(&meta, limit: left, in: tables) {
             tables.pause()
-            CoverageMark.compactedRemoved.mark()
-            meta.purged = removals.last
-            left -= removals.count
+            left -= count
+        }
+        // An event needs the next one of its key, so those of the compacted revision come last.
+        guard meta.compacted > before.compacted || meta.purged != before.purged,
+            removals(after: meta.purged, limit: 1, in: tables).count == 0
+        else { return }
+        dropReplacedVersions(at: meta.compacted, in: tables)
+    }
+
+    /// Removes all compacted events, and notes those of the overlay as removed.
+    private func purgeAll(_ meta: inout Meta, in tables: some WritableTables) {
+        while purge(&meta, limit: .max, in: tables) != nil {}
+        let omitted = overlay.versions.first(from: meta.compacted)
+        guard omitted > 0 else { return }
+        meta.purged = Layout.Header(overlay.versions[UInt32(omitted - 1)]).order
+    }
+
+    /// Removes one batch and returns its size; nil if nothing is left.
+    private func purge(_ meta: inout Meta, limit: Int, in tables: some WritableTables) -> Int? {
+        let removals = removals(
+            after: meta.purged, limit: min(limit, Limits.removalBatch), in: tables)
+        guard removals.count > 0 else { return nil }
+        let (from, to) = (Layout.event(meta.purged), Layout.event(removals.last.next))
+        tables.delete(.events, from: from.span, to: to.span)
+        for (hash, order) in removals.historyIndex { tables.deleteIndexEntry(hash, order) }
+        for removal in removals.others { remove(removal, in: tables) }
+        CoverageMark.compactedRemoved.mark()
+        meta.purged = removals.last
+        return removals.count
+    }
+
+    /// Rewrites the events of a revision without the versions of earlier revisions.
+    private func dropReplacedVersions(at revision: Revision, in tables: some WritableTables) {
+        var start = Layout.Order(revision: revision, sub: 0)
+        let to = Layout.event(start.nextRevision)
+        while true {
+            var batch: [(order: Layout.Order, record: [UInt8])] = []
+            let from = Layout.event(start)
+            tables.scan(.events, from: from.span, to: to.span, descending: false) { place, record in
+                let event = Layout.Event(record)
+                if !event.replaced.isEmpty, Layout.Header(event.replaced).facts.mod < revision {
+                    let rest = record.extracting(..<(record.count - event.replaced.count))
+                    batch.append((Layout.Order(endOf: place), rest.array))
+                }
+                return batch.count < Limits.removalBatch
+            }
+            guard let last = batch.last else { return }
+            for (order, record) in batch {
+                let place = Layout.event(order)
+                tables.put(.events, place.span, record.span)
+            }
+            tables.pause()
+            start = last.order.next
         }
     }
 

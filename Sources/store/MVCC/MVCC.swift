@@ -47,6 +47,8 @@ package struct MVCC {
     /// Later writes are in the overlays.
     private var tabled: Revision
     private var frozenAt = Revision.zero
+    private var frozenLeases: [Leases.Changes] = []
+    private var frozenKeyCounts: [KeyCountIndex.Change] = []
 
     /// The state that a checkpoint or a snapshot left in `tables`; empty tables for a new store.
     package init(tables: any Tables, maximumLeases: Int = Limits.leases) {
@@ -118,17 +120,26 @@ extension MVCC {
 // Checkpoints.
 extension MVCC {
     /// Sets aside what was written since the last checkpoint began, to be written elsewhere.
-    package mutating func freeze() -> Checkpoint {
-        precondition(!isFrozen, "one checkpoint at a time")
+    ///
+    /// - Parameter again: the last checkpoint found no disk space, and this one includes it.
+    package mutating func freeze(again: Bool = false) -> Checkpoint {
+        precondition(isFrozen == again, "one checkpoint at a time")
         isFrozen = true
         frozenAt = revision
-        layers.frozen = layers.active
+        if again {
+            layers.frozen.append(layers.active)
+            records.frozen.append(records.active)
+        } else {
+            (layers.frozen, records.frozen) = (layers.active, records.active)
+        }
         layers.active = Overlay()
-        records.frozen = records.active
         records.active = Records.RecordOverlay()
+        let leases = leaseTable.takeChanges()
+        if !leases.ended.isEmpty || !leases.written.isEmpty { frozenLeases.append(leases) }
+        frozenKeyCounts += keyCounts.takeChanges()
         return Checkpoint(
-            meta: meta, overlay: layers.frozen, leases: leaseTable.takeChanges(),
-            membership: membership, records: records.frozen, keyCounts: keyCounts.takeChanges())
+            meta: meta, overlay: layers.frozen, leases: frozenLeases, membership: membership,
+            records: records.frozen, keyCounts: frozenKeyCounts, isRetry: again)
     }
 
     /// The checkpoint is durable, and `tables` show it: reads go there from now on.
@@ -139,6 +150,7 @@ extension MVCC {
         tabled = frozenAt
         layers.frozen = Overlay()
         records.frozen = Records.RecordOverlay()
+        (frozenLeases, frozenKeyCounts) = ([], [])
         layers.tables = tables
     }
 }

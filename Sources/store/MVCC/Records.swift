@@ -20,6 +20,16 @@ struct Records: Sendable {
             if old == nil { byteCount += key.count + Limits.recordOverhead }
         }
 
+        /// Adds the changes of a later overlay.
+        mutating func append(_ later: RecordOverlay) {
+            for table in Table.records {
+                later[table].scanUp(from: Bytes(), to: nil) { key, value in
+                    put(table, key, value)
+                    return true
+                }
+            }
+        }
+
         func write(into target: some WritableTables) {
             for table in Table.records {
                 tables[table.overlayIndex].scanUp(from: Bytes(), to: nil) { key, value in
@@ -91,7 +101,7 @@ extension MVCC {
 }
 
 /// The two overlays as one, walked in step with the tables below.
-private struct RecordMerge: ~Escapable {
+struct RecordMerge: ~Escapable {
     typealias Runs = SortedRuns<[UInt8]?>
 
     let active: Runs

@@ -7,7 +7,7 @@ extension MVCC {
         guard !isFrozen, meta.compacted > .zero else { return false }
         let tables = layers.tables
         let written = Meta.read(from: tables)
-        if written.compacted < meta.compacted, overlayBytes > 0 { return true }
+        if written.compacted < meta.compacted { return true }
         let from = Layout.event(written.purged)
         let to = Layout.event(Layout.Order(revision: meta.compacted, sub: 0))
         guard from.span.compared(to: to.span) < 0 else { return false }

@@ -484,6 +484,8 @@ final class Shell {
     private func written(_ job: LogJob, _ failure: DiskFailure?) {
         if case .noSpace? = failure {
             report(.noSpace(failure!.description))
+            if case .write = job { store.step(.logOutOfSpace, at: loop.now) }
+            state.perform({ $0.releaseSpace() }, then: {})
             let again = Timer(on: loop) { [weak self] timer in
                 timer.close()
                 self?.write(job)
@@ -520,11 +522,11 @@ final class Shell {
             return (outcome, Loop.clock.since(start))
         } then: { [weak self] (outcome: StateThread.Outcome, span: Instant.Span) in
             if case .checkpoint = job { self?.store.metrics.commit.observe(span) }
-            self?.worked(job, outcome)
+            self?.worked(outcome)
         }
     }
 
-    private func worked(_ job: StateJob, _ outcome: StateThread.Outcome) {
+    private func worked(_ outcome: StateThread.Outcome) {
         let now = loop.now
         switch outcome {
         case .done: break
@@ -556,13 +558,10 @@ final class Shell {
         case .full(let transfer, let words):
             report(.snapshotFailed(words))
             store.step(.snapshot(.full(transfer: transfer)), at: now)
-        case .broken(.noSpace(let fault)):
-            report(.noSpace(DiskFailure.noSpace(fault).description))
-            let again = Timer(on: loop) { [weak self] timer in
-                timer.close()
-                self?.work(job)
-            }
-            again.start(after: Shell.spacePatience)
+        case .checkpointOutOfSpace(let words):
+            report(.noSpace(words))
+            measureSpace()
+            store.step(.checkpointOutOfSpace, at: now)
         case .broken(let failure): stop(failure)
         }
     }
@@ -612,6 +611,7 @@ final class Shell {
         do throws(DiskFailure) {
             try read(from: engine)
             store.step(.snapshot(.restored(transfer: transfer, tables: tables)), at: loop.now)
+            measureSpace()
         } catch {
             stop(error)
         }

@@ -9,8 +9,9 @@ final class StateThread {
     private var engine: Engine
     private let directory: String
     private let reserve: Reserve
-    /// A checkpoint found no space and is to be tried again. It must not come over another state.
-    private var isBehind = false
+    private let reserveBytes: UInt64
+    /// The last checkpoint, if it found no space.
+    private var unwritten: Checkpoint?
     private var snapshots: [UInt64: StateSnapshot] = [:]
     private var restore: (transfer: UInt64, state: StateRestore)?
     /// There may be part of a state that nobody restores now.
@@ -19,13 +20,15 @@ final class StateThread {
     init(_ engine: Engine, directory: String) {
         self.engine = engine
         self.directory = directory
-        reserve = Reserve(directory, bytes: SpaceBudget(volumeOf: directory).reserveBytes)
+        reserveBytes = SpaceBudget(volumeOf: directory).reserveBytes
+        reserve = Reserve(directory, bytes: reserveBytes)
     }
 
     /// What came of a job; the shell makes an event of it.
     enum Outcome: Sendable {
         case done
         case checkpointed
+        case checkpointOutOfSpace(String)
         case opened(transfer: UInt64, mark: Mark, membership: [UInt8], digest: UInt64)
         case read(transfer: UInt64, records: [UInt8], last: Bool)
         case begun(transfer: UInt64, chunks: UInt64, hash: UInt64)
@@ -57,34 +60,50 @@ final class StateThread {
 
     private func commit(_ checkpoint: Checkpoint) -> Outcome {
         do throws(DiskFailure) {
-            do throws(DiskFailure) {
-                try engine.commit(checkpoint)
-                reserve.hold()
-            } catch {
-                // The checkpoint that frees space needs some first.
-                guard case .noSpace = error, reserve.release() || dropRemains(through: .max)
-                else { throw error }
-                try engine.commit(checkpoint)
-            }
-            isBehind = false
-            _ = dropRemains(through: checkpoint.mark.index)
+            try write(checkpoint)
+            unwritten = nil
+            dropRemains(through: checkpoint.mark.index)
             return .checkpointed
         } catch {
-            isBehind = true
-            return .broken(error)
+            guard case .noSpace = error else { return .broken(error) }
+            unwritten = checkpoint
+            // The file keeps the reserve for the next attempt, and the WAL may have the rest.
+            engine.truncate(keeping: Int(reserveBytes))
+            return .checkpointOutOfSpace(error.description)
         }
     }
 
-    /// Removes what lies there of a state up to `index`; whether something did.
-    private func dropRemains(through index: UInt64) -> Bool {
-        guard restore == nil, mayHaveRemains else { return false }
+    private func write(_ checkpoint: Checkpoint) throws(DiskFailure) {
+        if unwritten == nil {
+            do throws(DiskFailure) {
+                try engine.commit(checkpoint)
+                reserve.hold()
+                return
+            } catch {
+                guard case .noSpace = error else { throw error }
+            }
+        }
+        // The checkpoint that frees space needs some first.
+        releaseSpace()
+        try engine.commit(checkpoint)
+    }
+
+    /// Gives the file system all the space that holds no data.
+    func releaseSpace() {
+        _ = reserve.release()
+        dropRemains(through: .max)
+        engine.releaseFreePages()
+    }
+
+    /// Removes what lies there of a state up to `index`.
+    private func dropRemains(through index: UInt64) {
+        guard restore == nil, mayHaveRemains else { return }
         mayHaveRemains = (try? StateRestore.tidy(directory, through: index)) ?? true
-        return !mayHaveRemains
     }
 
     /// Replaces the database by a changed copy. Nil while a snapshot or a checkpoint is unfinished.
     func rewrite(_ transform: (Bytes) -> [UInt8]?) throws(Engine.RewriteFailure) -> Engine? {
-        guard restore == nil, !isBehind else { return nil }
+        guard restore == nil, unwritten == nil else { return nil }
         engine = try engine.rewritten(in: directory, transform)
         return engine
     }
@@ -96,7 +115,7 @@ final class StateThread {
 
     private func open(_ transfer: UInt64, _ since: Revision?) -> Outcome {
         do throws(DiskFailure) {
-            let snapshot = try engine.snapshot(since: since)
+            let snapshot = try engine.snapshot(since: since, with: unwritten)
             let state = MVCC(tables: snapshot.tables)
             snapshots[transfer] = snapshot
             return .opened(
@@ -135,6 +154,10 @@ final class StateThread {
     private func begin(_ transfer: UInt64, _ identity: SnapshotIdentity?) -> Outcome {
         restore = nil
         mayHaveRemains = true
+        // The snapshot is another file, and cannot use the free pages of this one.
+        if DataDirectory.freeBytes(directory) ?? .max < 2 * engine.pageBytes {
+            engine.releaseFreePages()
+        }
         do throws(DiskFailure) {
             let state = try StateRestore(directory, of: identity)
             restore = (transfer, state)
@@ -161,8 +184,11 @@ final class StateThread {
     }
 
     private func outcome(_ transfer: UInt64, _ failure: StateRestore.Failure) -> Outcome {
-        if case .disk(.noSpace) = failure { return .full(transfer: transfer, words(failure)) }
-        return .failed(transfer: transfer, words(failure))
+        guard case .disk(.noSpace) = failure else {
+            return .failed(transfer: transfer, words(failure))
+        }
+        engine.releaseFreePages()
+        return .full(transfer: transfer, words(failure))
     }
 
     /// Gives the space back that a transfer took: a full disk must not stay so because of it.
@@ -184,11 +210,6 @@ final class StateThread {
         guard let restore, restore.transfer == transfer else {
             return .failed(transfer: transfer, "the transfer was not started")
         }
-        guard !isBehind else {
-            _ = abandon(transfer)
-            return .failed(
-                transfer: transfer, "a checkpoint is waiting for disk space; free some space")
-        }
         self.restore = nil
         do throws(StateRestore.Failure) {
             let state = MVCC(tables: try restore.state.tables())
@@ -199,6 +220,7 @@ final class StateThread {
                     "the received snapshot does not match the sender's index, term or digest")
             }
             engine = try restore.state.finish()
+            unwritten = nil
             return .restored(transfer: transfer, engine)
         } catch {
             try? restore.state.discard()

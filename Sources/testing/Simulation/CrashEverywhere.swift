@@ -44,6 +44,7 @@ extension Plan {
         network.delay = .microseconds(20)...(.microseconds(500))
         disk.log = .microseconds(40)...(.microseconds(200))
         disk.state = .microseconds(200)...(.milliseconds(4))
+        disk.volumeBytes = nil
         isBeyondRepair = false
         faults = FaultRates.none
         work.think = .milliseconds(30)

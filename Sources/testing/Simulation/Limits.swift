@@ -7,6 +7,8 @@ enum Limits {
     /// Segment files are small here, so that logs roll and recycle; where values are small, one of these.
     static let segmentBytes = 96 << 10
     static let smallSegments = [96 << 10, 48 << 10, 24 << 10]
+    /// The sizes of finite disks.
+    static let volumes = [128 << 10, 256 << 10, 512 << 10]
     /// How long a healed cluster may take until it commits, in election timeouts: the longest that may
     /// be drawn, which is twice the least.
     static let electionsToCommit: UInt64 = 3

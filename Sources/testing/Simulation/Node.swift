@@ -34,7 +34,7 @@ final class Node {
     private(set) var logJobs: [LogJob] = []
     private(set) var stateJobs: [StateJob] = []
     /// Jobs that found no room.
-    var waiting: [Job] = []
+    var waiting: [LogJob] = []
     /// Numbers what the log thread begins, so that a stall can be cut short.
     var logWork: UInt64 = 0
     /// The part of the disk that is being read again.
@@ -67,7 +67,8 @@ final class Node {
         self.identity = identity
         self.settings = settings
         engine = StateEngine(
-            Node.emptyState(members, cluster: identity.cluster), chunk: disk.snapshotChunk)
+            Node.emptyState(members, cluster: identity.cluster), chunk: disk.snapshotChunk,
+            volumeBytes: disk.volumeBytes)
         slots.save(Slots(hardState: HardState(term: .zero, vote: nil), durableGroup: 0))
     }
 
@@ -79,7 +80,8 @@ final class Node {
         slots = SlotsFile()
         slots.save(Slots(hardState: HardState(term: .zero, vote: nil), durableGroup: 0))
         engine = StateEngine(
-            Node.emptyState(members, cluster: identity.cluster), chunk: disk.snapshotChunk)
+            Node.emptyState(members, cluster: identity.cluster), chunk: disk.snapshotChunk,
+            volumeBytes: disk.volumeBytes)
     }
 
     private static func emptyState(_ members: [Member], cluster: UInt64) -> MemoryTables {
@@ -152,14 +154,9 @@ final class Node {
         /// What to tell the store.
         case done([Store::Event])
         /// There was no room: it is to be done again, later.
-        case noSpace(Job)
+        case noSpace(LogJob)
         /// The member must stop. Nil: the slots' sync failed.
         case broken(segment: UInt64?)
-    }
-
-    enum Job {
-        case log(LogJob)
-        case state(StateJob)
     }
 
     /// The log thread is done with its job. A broken one stays: `stop` sees what is left of it.
@@ -175,7 +172,7 @@ final class Node {
         switch job {
         case .write(let writes), .tidy(let writes):
             switch log.perform(writes, fails: fails) {
-            case .noSpace?: return .noSpace(.log(job))
+            case .noSpace?: return .noSpace(job)
             case .broken(let segment)?: return .broken(segment: segment)
             case nil: break
             }
@@ -213,7 +210,14 @@ final class Node {
     }
 
     func finishStateJob() -> Outcome {
-        let job = stateJobs.removeFirst()
-        return engine.perform(job).map { .done($0) } ?? .noSpace(.state(job))
+        .done(engine.perform(stateJobs.removeFirst()))
+    }
+
+    /// Tells the store how much space there is, as its shell does.
+    func measureSpace() {
+        let used = Int64(engine.volume?.databaseBytes ?? 0)
+        store!.process.stateBytes = used
+        store!.process.fileBytes = used
+        store!.process.freeBytes = log.isFull ? 0 : Int64(engine.volume?.freeBytes ?? 1 << 40)
     }
 }

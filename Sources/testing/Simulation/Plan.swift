@@ -29,6 +29,8 @@ package struct Plan {
         var state: ClosedRange<Instant.Span>
         var snapshotChunk: Int
         var segmentBytes = Limits.segmentBytes
+        /// The size of each member's disk until everything is healed; nil for no limit.
+        var volumeBytes: Int?
     }
 
     struct WorkRates {
@@ -78,7 +80,13 @@ package struct Plan {
         var access = SeededGenerator(seed: options.seed, name: "plan.access")
         hasAccess = access.once(in: 5)
         if pace == .long { stretch(options) }
+        var volumes = SeededGenerator(seed: options.seed, name: "plan.volumes")
+        if faults[.diskFull] != nil, volumes.coin() {
+            disk.volumeBytes = volumes.pick(Limits.volumes)
+        }
         if options.isScript { becomeScript(options) }
+        if options.fillsDisks { becomeSpaceScript(options) }
+        if let bytes = disk.volumeBytes { settings.spaceFloor = UInt64(bytes / 5) }
     }
 
     private static func settings(_ generator: inout SeededGenerator) -> Store::Settings {

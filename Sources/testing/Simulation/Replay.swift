@@ -215,6 +215,8 @@ package struct Replay {
         case .peerLost(let member): .peerLost(member)
         case .logWritten: .logWritten
         case .slotsSaved: .slotsSaved
+        case .logOutOfSpace: .logOutOfSpace
+        case .checkpointOutOfSpace: checkpointFailed()
         case .retiring: .retiring
         case .checkpointed:
             checkpoints.isEmpty ? nil : .checkpointed(checkpoints.removeFirst())
@@ -237,6 +239,13 @@ package struct Replay {
             .passwordVerified(job: job, matches: matches)
         case .turn, .request, .message, .probe, .facts, .secret, .scrubbed, .passwordDone: nil
         }
+    }
+
+    /// The tables keep what it wrote, and the next attempt writes over that.
+    private mutating func checkpointFailed() -> Store::Event? {
+        guard !checkpoints.isEmpty else { return nil }
+        checkpoints.removeFirst()
+        return .checkpointOutOfSpace
     }
 
     private mutating func restored(_ transfer: UInt64) -> Store::Event {

@@ -43,6 +43,8 @@ package struct Simulation {
         package var crashAt: Int?
         /// A short script in place of what the seed would draw; see `crashEverywhere`.
         package var isScript = false
+        /// A script that fills finite disks and frees them again; see `SpaceScript`.
+        package var fillsDisks = false
         /// Breaks a promise on purpose, to try what looks for it.
         package var planted: Planted?
         /// Is given every line of the trace.

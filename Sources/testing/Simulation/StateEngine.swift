@@ -27,8 +27,10 @@ struct StateEngine {
 
     /// There is no room on the disk.
     var isFull = false
-    /// A checkpoint found no room and is to be tried again. It must not come over another state.
-    private var isBehind = false
+    /// Nil when the disk has no limit.
+    var volume: Volume?
+    /// The last checkpoint, if it found no room.
+    private(set) var unwritten: Checkpoint?
     /// Some records are not what was written. What reads everything finds that.
     var isRotten = false
     /// It was found when the member started.
@@ -52,17 +54,20 @@ struct StateEngine {
     /// Bytes at which a snapshot chunk may end.
     let chunk: Int
 
-    init(_ tables: MemoryTables, chunk: Int) {
+    init(_ tables: MemoryTables, chunk: Int, volumeBytes: Int? = nil) {
         durable = tables
         self.chunk = chunk
+        volume = volumeBytes.map(Volume.init)
+        volume?.holds(tables)
     }
 
-    /// What the job is answered with; nil when it found no room and is to be done again.
-    mutating func perform(_ job: StateJob) -> [Store::Event]? {
+    /// What the job is answered with.
+    mutating func perform(_ job: StateJob) -> [Store::Event] {
+        defer { if building == nil { volume?.incomingBytes = 0 } }
         switch job {
         case .checkpoint(let checkpoint):
-            isBehind = isFull
-            return isFull ? nil : [.checkpointed(commit(checkpoint))]
+            unwritten = commit(checkpoint) ? nil : checkpoint
+            return [unwritten == nil ? .checkpointed(durable) : .checkpointOutOfSpace]
         case .openSnapshot(let transfer, _): return [.snapshot(open(transfer))]
         case .readSnapshot(let transfer, _): return read(transfer)
         case .rewindSnapshot(let transfer): rewind(transfer)
@@ -70,7 +75,10 @@ struct StateEngine {
         case .beginRestore(let transfer, let identity):
             return [.snapshot(isFull ? .full(transfer: transfer) : begin(transfer, identity))]
         case .restore(let transfer, let records, let reached):
-            guard isFull else { return [.snapshot(restore(transfer, records, reached))] }
+            volume?.incomingBytes += records.count
+            guard isFull || volume?.freeBytes ?? 0 < 0 else {
+                return [.snapshot(restore(transfer, records, reached))]
+            }
             abandon(transfer)
             return [.snapshot(.full(transfer: transfer))]
         case .abandonRestore(let transfer): abandon(transfer)
@@ -80,16 +88,22 @@ struct StateEngine {
         return []
     }
 
-    private mutating func commit(_ checkpoint: Checkpoint) -> MemoryTables {
+    /// False when there is no room for it.
+    private mutating func commit(_ checkpoint: Checkpoint) -> Bool {
+        guard !isFull else { return false }
         let next = durable.copy()
-        checkpoint.write(into: next)
+        let metered = MeteredTables(next)
+        checkpoint.write(into: metered)
+        guard metered.writtenBytes <= volume?.freeBytes ?? .max else { return false }
         durable = next
-        return next
+        volume?.holds(next)
+        return true
     }
 
     private mutating func open(_ transfer: UInt64) -> SnapshotEvent {
-        let state = MVCC(tables: durable)
-        let chunks = chunks()
+        let tables = unwritten?.applied(over: durable) ?? durable
+        let state = MVCC(tables: tables)
+        let chunks = chunks(of: tables)
         snapshots.append(Sent(transfer: transfer, all: chunks, chunks: chunks))
         return .opened(
             transfer: transfer, mark: state.mark, membership: state.membership,
@@ -97,11 +111,11 @@ struct StateEngine {
     }
 
     /// Short pieces, so that a transfer takes a while; not too many, so that it ends.
-    private func chunks() -> [[UInt8]] {
+    private func chunks(of tables: any Tables) -> [[UInt8]] {
         var cursor: SnapshotCodec.Cursor?
         var chunks: [[UInt8]] = []
         while let records = SnapshotCodec.next(
-            from: durable, after: &cursor, limit: MVCC::Limits.snapshotChunk)
+            from: tables, after: &cursor, limit: MVCC::Limits.snapshotChunk)
         {
             split(records.span, by: max(chunk, records.count / 16), into: &chunks)
         }
@@ -155,6 +169,7 @@ struct StateEngine {
         _ transfer: UInt64, _ identity: SnapshotIdentity?
     ) -> SnapshotEvent {
         if identity == nil || kept?.progress?.identity != identity { kept = nil }
+        volume?.incomingBytes = kept?.tables.byteCount ?? 0
         building = Building(
             transfer: transfer, tables: kept?.tables.copy() ?? MemoryTables(),
             progress: kept?.progress)
@@ -194,10 +209,12 @@ struct StateEngine {
         }
         (building, kept) = (nil, nil)
         let state = MVCC(tables: built.tables)
-        guard !isBehind, state.mark == mark, state.digest == digest else {
+        guard state.mark == mark, state.digest == digest else {
             return .failed(transfer: transfer)
         }
         durable = built.tables
+        unwritten = nil
+        volume?.holds(durable)
         (isRotten, isDoubted) = (false, false)
         return .restored(transfer: transfer, tables: built.tables)
     }
@@ -207,6 +224,7 @@ struct StateEngine {
         if let job, generator.coin() { _ = perform(job) }
         snapshots.removeAll()
         building = nil
-        isBehind = false
+        volume?.incomingBytes = 0
+        unwritten = nil
     }
 }

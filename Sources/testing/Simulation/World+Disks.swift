@@ -49,6 +49,7 @@ extension World {
     private func take(_ outcome: Node.Outcome, _ node: Node) {
         switch outcome {
         case .done(let events):
+            node.measureSpace()
             for event in events {
                 switch event {
                 case .checkpointed: statistics.checkpoints += 1
@@ -62,6 +63,7 @@ extension World {
                 step(node, event)
             }
         case .noSpace(let job):
+            if case .write = job { step(node, .logOutOfSpace) }
             node.waiting.append(job)
             guard node.waiting.count == 1 else { return }
             schedule.add(.retry(node: node.index, life: node.life), at: now + .seconds(1))
@@ -74,12 +76,7 @@ extension World {
         guard let node = awake(index, life, .retry(node: index, life: life)) else { return }
         let jobs = node.waiting
         node.waiting.removeAll()
-        for job in jobs {
-            switch job {
-            case .log(let job): if node.queue(job) { workOnLog(node) }
-            case .state(let job): if node.queue(job) { workOnState(node) }
-            }
-        }
+        for job in jobs where node.queue(job) { workOnLog(node) }
     }
 
     /// A sync failed: the program ends, and is started again.
@@ -214,6 +211,16 @@ extension World {
         node.engine.isFull = isFull
     }
 
+    /// A member that cannot write a checkpoint or its WAL must say so, in its health checks too.
+    func checkAlarm(of node: Node) throws(Violation) {
+        let isLogFull = node.waiting.contains { if case .write = $0 { true } else { false } }
+        guard isLogFull || node.engine.unwritten != nil else { return }
+        let id = node.identity.member.rawValue
+        guard node.store!.activeAlarms.contains(where: { $0.kind == .disk && $0.member == id }),
+            !node.store!.alarmChecks(except: []).isEmpty
+        else { throw Violation("\(node.identity.name) cannot write, and has no disk alarm") }
+    }
+
     func end(_ fault: Fault, at node: Node) {
         if fault == .lyingSync { node.log.isLying = false } else { setFull(node, false) }
     }
@@ -221,6 +228,7 @@ extension World {
     /// From now on its disk does what it says, and soon.
     func healDisk(of node: Node) {
         node.log.isLying = false
+        node.engine.volume = nil
         setFull(node, false)
         guard node.isUp else { return }
         if !node.logJobs.isEmpty { workOnLog(node) }

@@ -79,12 +79,13 @@ extension World {
         node.turnPlanned = false
         node.heard = 0
         node.store!.process.wallClock = node.clock.wall(at: now)
-        node.store!.process.freeBytes = node.log.isFull ? 0 : 1 << 40
+        node.measureSpace()
         node.store!.endTurn(at: node.clock.instant(at: now))
         var effects = Effects()
         swap(&effects, &node.store!.effects)
         let seen = node.store!.turnSummary()
         try check(node, seen, effects)
+        try checkAlarm(of: node)
         try perform(effects, node)
         let heldUp = heldUp(by: effects)
         effects.clear()

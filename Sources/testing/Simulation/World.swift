@@ -15,6 +15,8 @@ enum SimulationEvent {
     case endDiskFault(node: Int, Fault)
     /// Fills a member's disk until everything is healed.
     case fillDisk(node: Int)
+    /// Takes the next step of the `SpaceScript`.
+    case spaceScript
     /// Stops the leader and this member, and damages this member's last write.
     case spoilTail(node: Int)
     case message(from: Int, to: Int, connection: UInt32, bytes: [UInt8])
@@ -58,6 +60,7 @@ final class World {
     /// The leader that was cut off, until another follows it.
     var cutOff: Node?
     var probe = Probe()
+    var spaceScript: SpaceScript?
 
     var history = History()
     var ledger = Ledger()
@@ -90,7 +93,8 @@ final class World {
     init(_ options: Simulation.Options) {
         plan = Plan(options)
         seed = options.seed
-        operations = options.operations ?? .max
+        operations = options.fillsDisks ? 0 : options.operations ?? .max
+        spaceScript = options.fillsDisks ? SpaceScript(seed: options.seed) : nil
         crashAt = options.crashAt ?? 0
         planted = options.planted
         schedule = Schedule(generator: SeededGenerator(seed: seed, name: "schedule"))
@@ -154,6 +158,7 @@ final class World {
         if plan.hasAccess { nameCallers() }
         for index in 0..<plan.clients { think(index) }
         planFaults()
+        guard spaceScript == nil else { return schedule.add(.spaceScript, at: now) }
         schedule.add(.heal, at: now + plan.duration)
     }
 
@@ -167,6 +172,7 @@ final class World {
         case .retry(let node, let life): retry(node, life)
         case .endDiskFault(let node, let fault): end(fault, at: nodes[node])
         case .fillDisk(let node): setFull(nodes[node], true)
+        case .spaceScript: try runSpaceScript()
         case .spoilTail(let node): spoilTail(of: nodes[node])
         case .message(let from, let to, let connection, let bytes):
             deliver(bytes, connection, from: from, to: to)

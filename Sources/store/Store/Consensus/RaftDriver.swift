@@ -245,6 +245,7 @@ extension Store {
             preconditionFailure("a log write completed that was never asked for")
         }
         persistence.inFlight = nil
+        space.logFailedSince = nil
         precondition(mark.group <= wal.lastGroup, "only groups that there are become durable")
         persistence.stallDue = .never
         persistence.reached(mark.group, at: now)

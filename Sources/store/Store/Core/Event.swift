@@ -33,10 +33,15 @@ package enum Event {
     case peerLost(MemberID)
     /// The log write that was asked for is durable.
     case logWritten
+    /// That write found no disk space; the shell tries it again.
+    case logOutOfSpace
     /// The slots write that was asked for is durable.
     case slotsSaved
     /// The checkpoint that was asked for is durable; read from these tables.
     case checkpointed(any Tables)
+    /// That checkpoint found no disk space, and the shell does not try it again. Until the next one,
+    /// snapshots include it all the same.
+    case checkpointOutOfSpace
     case snapshot(SnapshotEvent)
     /// A password was turned into what may be kept of it; empty when that failed.
     case passwordDerived(job: UInt64, verifier: [UInt8])

@@ -172,6 +172,8 @@ package enum Limits {
     package static let announcementInterval = Instant.Span.seconds(1)
     /// Between two looks at quota and disk.
     package static let spaceInterval = Instant.Span.seconds(1)
+    /// The disk space that is kept free for each key, for the event and the tombstone of its deletion.
+    package static let deletionBytes: UInt64 = 192
     /// How long an alarm that was asked for may take before it is asked for again.
     package static let alarmPatience = Instant.Span.seconds(5)
     /// Between two looks at what should be compacted.

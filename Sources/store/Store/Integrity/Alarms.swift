@@ -154,7 +154,7 @@ extension Store {
         answer(
             call,
             AlarmsResponse(
-                header: header, alarms: alarms, clusterTime: shownTime.nanoseconds))
+                header: header, alarms: activeAlarms, clusterTime: shownTime.nanoseconds))
     }
 
     /// At apply.

@@ -64,7 +64,8 @@ extension Store {
 extension Store {
     /// One failing check for each alarm that stands and is not in `excluded`.
     package func alarmChecks(except excluded: [String]) -> [HealthCheck] {
-        alarms.filter { !excluded.contains($0.kind.shortName) && !isTolerated($0) }.map { alarm in
+        activeAlarms.filter { !excluded.contains($0.kind.shortName) && !isTolerated($0) }.map {
+            alarm in
             HealthCheck("alarm", "ALARM \(alarm.kind.shortName)")
         }
     }
@@ -81,7 +82,7 @@ extension Store {
         page.family(
             "martlet_store_alarms", .gauge,
             "Active alarms by type and member. The value is always 1.")
-        for alarm in alarms {
+        for alarm in activeAlarms {
             let member = members.first { $0.id.rawValue == alarm.member }
             page.sample(
                 .init(true), ("alarm", alarm.kind.shortName),

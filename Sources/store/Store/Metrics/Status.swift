@@ -46,7 +46,7 @@ extension Store {
                 uptimeSeconds: Int64(now.since(process.started).nanoseconds / 1_000_000_000),
                 quotaBytes: Int64(clamping: settings.quotaBytes),
                 spaceBytes: Int64(clamping: spaceBytes), freeBytes: max(0, process.freeBytes),
-                alarms: UInt32(alarms.count), clusterVersion: versions.cluster.rawValue,
+                alarms: UInt32(activeAlarms.count), clusterVersion: versions.cluster.rawValue,
                 supportedVersion: settings.supportedVersion.rawValue,
                 withoutRoom: transfers.withoutRoom(at: now).map(plainName),
                 wallTime: process.wallClock

@@ -180,6 +180,8 @@ extension Recorder {
         case .logWritten: _ = begin(.logWritten, at: now)
         case .slotsSaved: _ = begin(.slotsSaved, at: now)
         case .checkpointed: _ = begin(.checkpointed, at: now)
+        case .logOutOfSpace: _ = begin(.logOutOfSpace, at: now)
+        case .checkpointOutOfSpace: _ = begin(.checkpointOutOfSpace, at: now)
         case .snapshot(let event): note(event, at: now)
         case .scrubbed(let found, _):
             guard begin(.scrubbed, at: now) else { return }

@@ -164,7 +164,7 @@ enum RecordKind: UInt8 {
     case request, message, probe, facts, secret, scrubbed, stateDamaged
     case identified, passwordDone, passwordDerived, passwordVerified
     case snapshotBegun, snapshotFull
-    case heldUp
+    case heldUp, logOutOfSpace, checkpointOutOfSpace
 }
 
 // MARK: - Where it began
@@ -401,6 +401,8 @@ package struct RecordedEvent: Sendable {
         case logWritten
         case slotsSaved
         case checkpointed
+        case logOutOfSpace
+        case checkpointOutOfSpace
         case snapshotOpened(transfer: UInt64, mark: Mark, membership: [UInt8], digest: UInt64)
         case snapshotRead(transfer: UInt64, records: [UInt8], last: Bool)
         case snapshotBegun(transfer: UInt64, chunks: UInt64, hash: UInt64)
@@ -448,6 +450,8 @@ package struct RecordedEvent: Sendable {
         case .logWritten: .logWritten
         case .slotsSaved: .slotsSaved
         case .checkpointed: .checkpointed
+        case .logOutOfSpace: .logOutOfSpace
+        case .checkpointOutOfSpace: .checkpointOutOfSpace
         case .retiring: .retiring
         case .peerLost: .peerLost(MemberID(rawValue: try reader.word()))
         case .message: .message(try reader.counted())

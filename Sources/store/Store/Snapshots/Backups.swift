@@ -174,11 +174,11 @@ extension Store {
             "a backup tells of the checkpoint that it is")
     }
 
-    /// A checkpoint is durable: opens it for those that waited for it.
+    /// A checkpoint has ended, with or without disk space: opens it for those that waited for it.
     mutating func openBackups() {
-        precondition(checkpointing.inFlight == nil, "the checkpoint is durable")
+        precondition(checkpointing.inFlight == nil, "the checkpoint has ended")
         guard let head = checkpointing.head.take() else { return wantCheckpoint() }
-        precondition(head.index <= checkpointing.durable, "a backup holds what is durable")
+        precondition(head.index <= mvcc.mark.index, "a backup holds what was applied")
         for backup in backups.open {
             guard case .waiting(let index) = backup.phase, index.rawValue <= head.index,
                 let position = backups.position(backup.id)
@@ -221,7 +221,7 @@ extension Store {
             checkpointing.isDue = true
             return true
         }
-        precondition(head.index <= checkpointing.durable, "a backup holds what is durable")
+        precondition(head.index <= mvcc.mark.index, "a backup holds what was applied")
         readBackup(position, head)
         return true
     }
@@ -237,7 +237,7 @@ extension Store {
     mutating func backupRead(_ id: UInt64, _ records: [UInt8], _ last: Bool) -> Bool {
         guard let position = backups.position(id) else { return false }
         guard case .reading(let head) = backups.open[position].phase else { return true }
-        precondition(head.index <= checkpointing.durable, "a backup holds what is durable")
+        precondition(head.index <= mvcc.mark.index, "a backup holds what was applied")
         backups.open[position].phase = .holding(head, records: records, last: last)
         backups.waking.append(id)
         backups.checkInvariants()
@@ -404,7 +404,7 @@ extension Store {
     private mutating func remind(_ id: UInt64) {
         guard let position = backups.position(id) else { return }
         let backup = backups.open[position]
-        if case .waiting = backup.phase, hasAlarm(.disk),
+        if case .waiting = backup.phase, hasDiskAlarm(identity.member),
             now.since(backup.call.arrived) >= Limits.backupPatience
         {
             return endBackup(

@@ -10,7 +10,10 @@ struct Checkpointing {
     var isDue = false
     /// On the state's thread: what it holds.
     var inFlight: SnapshotMark?
-    /// The same for backups, if there are any.
+    /// Set while the last one found no disk space: when the next may begin, and the size of the
+    /// first that failed.
+    var retry: (due: Instant, bytes: Int)?
+    /// What the one in flight holds, for backups, if there are any.
     var head: BackupHead?
     /// When that began, and with how much written.
     var began = Instant.zero
@@ -79,6 +82,14 @@ struct Checkpointing {
         if weight >= least { speed = max(1, UInt64(weight) * 1_000_000_000 / span) }
     }
 
+    /// The one in flight found no disk space. Attempts take at most half of the time.
+    mutating func failed(holding bytes: Int, at now: Instant) {
+        precondition(inFlight != nil, "only what is under way fails")
+        precondition(began <= now, "time never goes back")
+        (inFlight, gathered, isDue) = (nil, 0, true)
+        retry = (now + max(Limits.spaceInterval, now.since(began)), retry?.bytes ?? bytes)
+    }
+
     mutating func restart() {
         sizes.removeAll()
         total = 0
@@ -102,7 +113,7 @@ extension Store {
             return
         }
         if !checkpointing.isDue { weighWrites() }
-        guard checkpointing.isDue else { return }
+        guard checkpointing.isDue, now >= checkpointing.retry?.due ?? .zero else { return }
         guard appliedIndex <= persistence.durable else {
             return CoverageMark.checkpointAwaitsLog.mark()
         }
@@ -118,7 +129,7 @@ extension Store {
         metrics.checkpointBytes += UInt64(mvcc.overlayBytes)
         precondition(appliedIndex.rawValue >= checkpointing.durable, "checkpoints go forward")
         precondition(appliedIndex <= raft.commitIndex, "a checkpoint holds only what is committed")
-        effects.state.append(.checkpoint(mvcc.freeze()))
+        effects.state.append(.checkpoint(mvcc.freeze(again: checkpointing.retry != nil)))
         checkpointing.checkInvariants()
     }
 
@@ -191,17 +202,19 @@ extension Store {
     /// Other members write faster than this one's disk: it falls behind, and does not run out of memory.
     @inline(__always)
     var isOverfull: Bool {
-        guard checkpointing.inFlight != nil else { return false }
+        guard checkpointing.inFlight != nil || checkpointing.retry != nil else { return false }
         let most = max(
             Limits.mostCheckpoints * settings.checkpointBytes, 2 * checkpointing.gathered,
             Int(process.stateBytes) / Limits.mostShare)
-        return mvcc.overlayBytes >= most
+        guard let retry = checkpointing.retry else { return mvcc.overlayBytes >= most }
+        // While no data may be added, the deletion or compaction that frees space must get through.
+        return shortage == nil && mvcc.overlayBytes + mvcc.frozenBytes - retry.bytes >= most
     }
 
     /// Whether entries are left to be sent again.
     func putsOff(_ append: Wire::AppendRequest) -> Bool {
         guard isOverfull, !append.entries.isEmpty else { return false }
-        precondition(mvcc.overlayBytes > 0, "something waits for the disk")
+        precondition(mvcc.overlayBytes + mvcc.frozenBytes > 0, "something waits for the disk")
         CoverageMark.entriesPutOff.mark()
         return true
     }
@@ -250,7 +263,7 @@ extension Store {
         guard now >= checkpointing.removalDue, checkpointing.inFlight == nil else { return }
         checkpointing.removalDue = now + Limits.removalInterval
         checkpointing.checkInvariants()
-        let isShort = (hasAlarm(.quota) || hasAlarm(.disk)) && mvcc.overlayBytes > 0
+        let isShort = (hasAlarm(.quota) || hasDiskAlarm(identity.member)) && mvcc.overlayBytes > 0
         let removes = checkpointing.gathering == 0 && mvcc.awaitsRemoval
         if removes { CoverageMark.checkpointToRemove.mark() }
         if isShort || removes { checkpointing.isDue = true }
@@ -266,15 +279,25 @@ extension Store {
         precondition(mark.index <= appliedIndex, "a checkpoint holds only what was applied")
         metrics.checkpoints.observe(now.since(checkpointing.began))
         checkpointing.durable = mark.index.rawValue
+        (checkpointing.retry, space.checkpointFailedSince) = (nil, nil)
         mvcc.thaw(tables: tables)
         checkLogInvariants()
         openBackups()
         precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")
         // A small volume can fill up between two regular checks.
-        if availableBytes ?? .max < settings.spaceFloor, !hasAlarm(.disk) { space.due = now }
+        if diskHeadroom?.isShort == true, !hasAlarm(.disk) { space.due = now }
         dropDamagedLog(below: mark)
         purgeLog(below: mark)
         trimLog(below: mark)
+    }
+
+    /// What the checkpoint held stays in memory and in the log; see `CheckpointRetry.swift`.
+    mutating func checkpointFailed() {
+        checkpointing.checkInvariants()
+        checkpointing.failed(holding: mvcc.frozenBytes, at: now)
+        space.failed(.checkpoint, at: now, clusterTime: shownTime)
+        openBackups()
+        precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")
     }
 
     mutating func releaseLog(through index: UInt64) {

@@ -107,8 +107,11 @@ struct Transfers {
     /// Members that had no room for the snapshot that they need, as far as is known: who was not tried
     /// again for long has other ways.
     func withoutRoom(at now: Instant) -> [MemberID] {
-        paused.filter { $0.next > .seconds(0) && now < $0.until + Limits.transferPatience }
-            .map(\.member)
+        paused.filter { pause in
+            let isRetried = outgoing.contains { $0.to == pause.member }
+            return pause.next > .seconds(0)
+                && (isRetried || now < pause.until + Limits.transferPatience)
+        }.map(\.member)
     }
 
     /// What is under way to a member went with its connection, and not because the way is slow: it is
@@ -628,6 +631,7 @@ extension Store {
         digests.restart(at: mvcc.mark.index)
         scrub.stateReplaced()
         checkpointing.durable = mvcc.mark.index
+        (checkpointing.retry, space.checkpointFailedSince) = (nil, nil)
         persistence.durable = max(persistence.durable, appliedIndex)
         abandonSent()
         restartWatches()

@@ -31,7 +31,8 @@ struct DiskStall {
 /// entries are applied.
 extension Store {
     func hasDiskAlarm(_ member: MemberID) -> Bool {
-        shortages.contains { $0.member == member.rawValue && $0.kind == .disk }
+        (member == identity.member && space.hasFailedWrite)
+            || shortages.contains { $0.member == member.rawValue && $0.kind == .disk }
     }
 
     /// Whether an alarm is about another member's disk, and a quorum goes on without that member.
@@ -41,7 +42,7 @@ extension Store {
 
     mutating func handOverIfDiskIsFull() {
         precondition(raft.role == .leader, "only leaders hand over")
-        guard hasAlarm(.disk) else { return }
+        guard hasDiskAlarm(identity.member) else { return }
         let successor = raft.progress.first {
             $0.reachable && $0.match >= raft.commitIndex && !hasDiskAlarm($0.id)
                 && raft.membership.voters.contains($0.id)
@@ -79,7 +80,8 @@ extension Store {
     mutating func watchDiskStall() {
         precondition(appliedIndex <= raft.commitIndex, "only committed entries are applied")
         space.stall.observe(
-            applied: appliedIndex, isFull: availableBytes ?? .max < settings.spaceFloor,
+            applied: appliedIndex,
+            isFull: space.hasFailedWrite || availableBytes ?? .max < settings.spaceFloor,
             hasWork: persistence.inFlight != nil || isOverfull || proposals.underWay > 0, at: now)
     }
 

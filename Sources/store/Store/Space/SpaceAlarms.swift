@@ -2,7 +2,7 @@ internal import Base
 internal import MVCC
 internal import Raft
 internal import WAL
-internal import Wire
+package import Wire
 
 /// Room for more, before there is none.
 ///
@@ -10,12 +10,33 @@ internal import Wire
 /// Writes that add data are refused while a voter is over its quota, or while the voters without a disk
 /// alarm are no quorum (`FullDisks.swift`); what frees space, or moves none, is always taken. The
 /// alarm comes while there is still room for all that: log segments are filled ahead, the shell keeps a
-/// reserve for checkpoints, and the threshold lies above both.
+/// reserve for checkpoints, and the threshold (`DiskHeadroom`) lies above both.
 struct Space {
     var due = Instant.zero
     /// What this member has asked the log for, and when; nil: to be looked at anew.
     var asked: (kind: AlarmKind, isOn: Bool, at: Instant)?
     var stall = DiskStall()
+    /// The cluster time since which writes of the WAL, and checkpoints, have found no space.
+    var logFailedSince: Instant?
+    var checkpointFailedSince: Instant?
+
+    enum Write { case log, checkpoint }
+
+    @inline(__always)
+    var hasFailedWrite: Bool { logFailedSince != nil || checkpointFailedSince != nil }
+
+    mutating func failed(_ write: Write, at now: Instant, clusterTime: Instant) {
+        if !hasFailedWrite { due = min(due, now) }
+        switch write {
+        case .log: logFailedSince = logFailedSince ?? clusterTime
+        case .checkpoint: checkpointFailedSince = checkpointFailedSince ?? clusterTime
+        }
+        precondition(hasFailedWrite, "a failure is remembered")
+    }
+
+    var failureWords: String {
+        "it cannot write \(logFailedSince == nil ? "a checkpoint" : "its WAL")"
+    }
 }
 
 extension Store {
@@ -30,6 +51,30 @@ extension Store {
         guard process.freeBytes >= 0 else { return nil }
         return UInt64(process.freeBytes) + UInt64(max(0, process.fileBytes - process.stateBytes))
     }
+
+    /// Nil when the free space is not known.
+    var diskHeadroom: DiskHeadroom? {
+        guard let available = availableBytes else { return nil }
+        // A snapshot that is coming in uses the space that was kept for it.
+        let receives = hasPeers && (transfers.incoming == nil || hasAlarm(.disk))
+        return DiskHeadroom(
+            used: spaceBytes, available: available, keys: mvcc.keyCount, floor: settings.spaceFloor,
+            receivesSnapshots: receives)
+    }
+
+    /// This member's alarm about a failed write, while the log does not have it. A member that
+    /// cannot write its WAL may never learn that it was committed.
+    var localAlarm: Alarm? {
+        guard let since = space.logFailedSince ?? space.checkpointFailedSince, !hasAlarm(.disk)
+        else { return nil }
+        return Alarm(
+            kind: .disk, member: identity.member.rawValue, since: since.nanoseconds,
+            words: Alarm.noSpace(on: plainName(of: identity.member)) + space.failureWords,
+            usedBytes: Int64(clamping: spaceBytes), limitBytes: Int64(clamping: spaceBytes))
+    }
+
+    /// The alarms that clients and health checks are told of.
+    package var activeAlarms: [Alarm] { alarms + (localAlarm.map { [$0] } ?? []) }
 
     /// Once a second: raises and takes back alarms.
     mutating func watchSpace() {
@@ -65,22 +110,15 @@ extension Store {
 
     private mutating func watchDisk() {
         precondition(raft.leader != nil, "somebody takes alarms to the log")
-        guard let available = availableBytes else { return }
-        let used = spaceBytes
-        let floor = settings.spaceFloor
-        let limit = used + available - min(floor, used + available)
-        precondition(limit <= used + available, "the limit lies within the disk")
-        if available < floor, !hasAlarm(.disk) {
-            ask(
-                .disk,
-                "its disk has \(available >> 10) KiB free, but \(floor >> 10) KiB are required; "
-                    + "its database uses \(used >> 10) KiB", used, limit)
+        precondition(localAlarm == nil || space.hasFailedWrite, "a local alarm has its cause")
+        let headroom = diskHeadroom
+        if hasAlarm(.disk) {
+            if !space.hasFailedWrite, headroom?.isAmple ?? true { askOff(.disk) }
+        } else if let headroom, headroom.isShort {
+            ask(.disk, headroom.words, headroom.used, headroom.limit)
+        } else if space.hasFailedWrite {
+            ask(.disk, space.failureWords, spaceBytes, spaceBytes)
         }
-        guard hasAlarm(.disk), available >= floor + floor / 10, used < limit / 10 * 9 else {
-            return
-        }
-        precondition(available >= floor, "there is room again")
-        askOff(.disk)
     }
 
     @inline(__always)
@@ -95,7 +133,7 @@ extension Store {
         precondition(raft.membership[identity.member] != nil, "only members raise alarms")
         precondition(kind.isAboutSpace && !hasAlarm(kind), "an alarm is raised once")
         guard mayAsk(kind, true) else { return }
-        let message = noSpace(on: identity.member) + words
+        let message = Alarm.noSpace(on: plainName(of: identity.member)) + words
         raise(kind, identity.member.rawValue, message, used: used, limit: limit)
     }
 
@@ -121,8 +159,10 @@ extension Store {
 
     /// Why nothing that adds to the state is taken now.
     var shortage: Alarm? {
-        guard !shortages.isEmpty else { return nil }
-        let ofVoters = shortages.filter { raft.membership.isVoter(MemberID(rawValue: $0.member)) }
+        guard !shortages.isEmpty || space.hasFailedWrite else { return nil }
+        let ofVoters = (shortages + (localAlarm.map { [$0] } ?? [])).filter {
+            raft.membership.isVoter(MemberID(rawValue: $0.member))
+        }
         if let quota = ofVoters.first(where: { $0.kind == .quota }) { return quota }
         guard !raft.membership.hasMajority({ !hasDiskAlarm($0) }) else { return nil }
         precondition(!ofVoters.isEmpty, "all voters together are a quorum")
@@ -135,22 +175,29 @@ extension Store {
     @inline(__always)
     func checkSpace(_ method: UInt32, _ body: Bytes) throws(RequestError) {
         if space.stall.isStalled { try checkDiskStall(write: method, body) }
-        guard let alarm = shortage, try Growth.comes(of: method, body) else { return }
+        guard let alarm = shortage else { return }
         precondition(alarm.kind.isAboutSpace, "this is about space")
+        let name = plainName(of: MemberID(rawValue: alarm.member))
+        if space.logFailedSince != nil, !hasPeers, Growth.freesSpace(method) {
+            throw RequestError(
+                .noSpace, Alarm.noSpace(on: name) + space.failureWords + ". Free disk space")
+        }
+        guard try Growth.comes(of: method, body) else { return }
         CoverageMark.writeWithoutSpace.mark()
-        throw RequestError(.noSpace, words(of: alarm))
+        throw RequestError(.noSpace, alarm.refusal(on: name, hasPeers: hasPeers))
     }
+}
 
+extension Alarm {
     /// How the message of a space alarm begins.
-    private func noSpace(on member: MemberID) -> String {
-        "no space on member '\(plainName(of: member))': "
-    }
+    fileprivate static func noSpace(on name: String) -> String { "no space on member '\(name)': " }
 
-    private func words(of alarm: Alarm) -> String {
+    fileprivate func refusal(on name: String, hasPeers: Bool) -> String {
+        precondition(kind.isAboutSpace, "this is about space")
         // The alarms of older releases do not name their member.
-        let start = noSpace(on: MemberID(rawValue: alarm.member))
-        let cause = alarm.words.hasPrefix(start) ? alarm.words : start + alarm.words
-        let quorum = alarm.kind == .disk && hasPeers ? "; no quorum has space" : ""
+        let start = Alarm.noSpace(on: name)
+        let cause = words.hasPrefix(start) ? words : start + words
+        let quorum = kind == .disk && hasPeers ? "; no quorum has space" : ""
         return "\(cause)\(quorum). Delete keys and compact, or free disk space; writes resume "
             + "automatically when usage drops below 90%"
     }
@@ -176,6 +223,10 @@ enum Growth {
         case .tree: return comes(of: try TreeRequest(request: body))
         default: return false
         }
+    }
+
+    static func freesSpace(_ method: UInt32) -> Bool {
+        method == Method.deleteRange.number || method == Method.compact.number
     }
 
     /// Whether it may write a value, whichever way it goes.
