@@ -168,7 +168,9 @@ package struct ServiceWatchVerb: Verb {
         }
         let imports = try watchImports(session, show)
         defer { for replica in imports { replica.cancel() } }
-        let request = WatchRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        // Progress notifications keep the place to resume from ahead of compaction.
+        let request = WatchRequest(
+            key: prefix, rangeEnd: SystemKeys.end(of: prefix), progress: true)
         try listening.follow("watch the services", request) { event in
             guard let pair = event.kv else { return }
             let id = String(decoding: pair.key.dropFirst(SystemKeys.services.count), as: UTF8.self)

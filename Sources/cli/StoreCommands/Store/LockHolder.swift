@@ -52,7 +52,7 @@ final class LockHolder {
         let own = try grant()
         defer { release(own) }
         let ownership = try acquire(own, interrupt, ask)
-        watchKey(ownership)
+        watchKey(ownership, after: ownership.token)
         if command.isEmpty {
             show(ownership)
             try holdUntilInterrupted(interrupt)
@@ -103,14 +103,31 @@ final class LockHolder {
     }
 
     /// Watches the key, because deleting it revokes ownership.
-    private func watchKey(_ ownership: Ownership) {
+    private func watchKey(_ ownership: Ownership, after revision: Int64) {
         guard let client = try? session.client() else { return }
         watch = client.watch(
-            WatchRequest(key: ownership.key, startRevision: ownership.token + 1, noPut: true),
+            WatchRequest(key: ownership.key, startRevision: revision + 1, noPut: true),
             CallPolicy(timeout: nil, rounds: nil),
             onAnswer: { [weak self] answer in
                 if !answer.events.isEmpty { self?.loss = "its key was deleted" }
-            }, then: { _ in })
+            },
+            then: { [weak self] failure in
+                if failure.code == .compacted { self?.readKey(ownership) }
+            })
+    }
+
+    /// The history since the key was made has been compacted, so its present state must tell.
+    private func readKey(_ ownership: Ownership) {
+        guard let client = try? session.client() else { return }
+        let request = RangeRequest(key: ownership.key)
+        client.range(request, CallPolicy(timeout: nil, rounds: nil)) { [weak self] outcome in
+            guard let self, case .success(let answer) = outcome else { return }
+            if answer.kvs.first?.createRevision == ownership.token {
+                watchKey(ownership, after: answer.header?.revision ?? 0)
+            } else {
+                loss = "its key was deleted"
+            }
+        }
     }
 
     // MARK: Holding

@@ -62,14 +62,16 @@ package struct WatchVerb: Verb {
             throw .usage("--no-put and --no-delete are mutually exclusive")
         }
         let interval = try selection.interval(notation)
+        // Progress notifications keep the place to resume from ahead of compaction.
         let request = WatchRequest(
             key: interval.key, rangeEnd: interval.end,
             startRevision: try positiveRevision(revision),
             previous: previous, noPut: noPut, noDelete: noDelete,
-            progress: progress || progressInterval != nil, keysOnly: keysOnly,
+            progress: true, keysOnly: keysOnly,
             glob: Array((glob ?? "").utf8), progressIntervalMs: progressInterval ?? 0)
         let client = try session.client()
-        let printer = WatchPrinter(session, limit: limit)
+        let printer = WatchPrinter(
+            session, limit: limit, showsProgress: progress || progressInterval != nil)
         printer.watch = client.watch(
             request, session.retryPolicy, onNotice: printer.notice, onAnswer: printer.answer,
             then: printer.ended)
@@ -81,14 +83,16 @@ package struct WatchVerb: Verb {
 private final class WatchPrinter {
     private let session: CommandContext
     private let limit: Int?
+    private let showsProgress: Bool
     private var count = 0
     private var isDone = false
     private var hasStarted = false
     private var failure: ClientFailure?
     var watch: Watch?
 
-    init(_ session: CommandContext, limit: Int?) {
+    init(_ session: CommandContext, limit: Int?, showsProgress: Bool) {
         self.session = session
+        self.showsProgress = showsProgress
         self.limit = limit
     }
 
@@ -135,7 +139,7 @@ private final class WatchPrinter {
 
     func answer(_ answer: WatchResponse) {
         guard !isDone else { return }
-        if answer.events.isEmpty {
+        if answer.events.isEmpty, showsProgress {
             let revision = answer.header?.revision ?? 0
             session.print(
                 Rendering.object([("revision", .integer(revision)), ("type", "progress")]),
