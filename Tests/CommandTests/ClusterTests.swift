@@ -38,6 +38,17 @@ import Testing
         #expect(stage.out.contains("martlet status --wait --config \(folder)/config"))
     }
 
+    @Test(arguments: [
+        ("election-ms=2000", #"auto-compaction-age: "48h""#),
+        ("auto-compaction-age=1h", #"auto-compaction-age: "1h""#),
+        ("auto-compaction-revisions=500", #"auto-compaction-revisions: "500""#),
+    ])
+    func aNewClusterCompacts(option: String, expected: String) throws {
+        #expect(initialize(["--store-option", option]) == 0)
+        let lines = try text(folder + "/member.yaml").split(separator: "\n")
+        #expect(lines.filter { $0.contains("auto-compaction") } == ["      \(expected)"])
+    }
+
     @Test func nothingIsOverwritten() throws {
         #expect(initialize() == 0)
         let before = try text(folder + "/member.yaml")

@@ -184,11 +184,36 @@ private let machineCases = [
     Case("a member that cannot write", "error store-alarm alarm/m2/disk") {
         $0.view.store?.alarms = AlarmsResponse(alarms: [Alarm(kind: .disk, member: 2)])
     },
+    Case("a store that is never compacted", "warning store-uncompacted store/history") {
+        $0.growStore(to: 200_000, compacted: 0, megabytes: 40)
+    },
+    Case("a store that was compacted long ago", "warning store-uncompacted store/history") {
+        $0.growStore(to: 200_000, compacted: 50, megabytes: 4_000)
+    },
+    Case("a history that is compacted and small is no problem") {
+        $0.growStore(to: 200_000, compacted: 50, megabytes: 400)
+    },
+    Case("many keys are no history") {
+        $0.growStore(to: 200_000, compacted: 0, keys: 150_000, megabytes: 4_000)
+    },
     Case("without a quorum, old records say nothing", "error store-unavailable store/quorum") {
         $0.crashDatabaseMachine()
         $0.view.store?.members = [SampleCluster.member(2, leader: 0)]
     },
 ]
+
+extension SampleCluster {
+    /// The leader's disk has 10,000 MB free.
+    fileprivate mutating func growStore(
+        to revision: Int64, compacted: Int64, keys: Int64 = 100, megabytes: Int64
+    ) {
+        var status = SampleCluster.member(1).status!
+        status.header?.revision = revision
+        (status.compactedRevision, status.keys) = (compacted, keys)
+        (status.spaceBytes, status.freeBytes) = (megabytes << 20, 10_000 << 20)
+        view.store?.members[0].response = .status(status, at: "")
+    }
+}
 
 @Suite struct RuleTests {
     private var cluster = SampleCluster()

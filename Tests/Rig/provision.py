@@ -242,7 +242,7 @@ def report(name, state):
 def test_a_trial_restarts_the_store_for_its_options_and_always_ends():
     def generation_with(option):
         """An apply by hand, and its rollback, leave the store running."""
-        apply(config.replace("    role: member\n", f"    role: member\n    store-options: {{{option}}}\n"))
+        apply(config.replace("    store-options:\n", f"    store-options:\n      {option}\n"))
         number = status()["generation"]
         output("martlet", "provision", "rollback")
         return number

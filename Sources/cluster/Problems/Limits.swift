@@ -27,6 +27,12 @@ enum Limits {
     /// A disk is filling if it is both this full and has less than this free.
     static let diskWarning = (percent: UInt32(90), free: UInt64(20 << 30))
     static let diskError = (percent: UInt32(97), free: UInt64(2 << 30))
+    /// With fewer old revisions than this, or than it has keys, a store is not worth compacting.
+    static let oldRevisions: Int64 = 1_000
+    /// A store that was never compacted is a warning from either of these on.
+    static let neverCompacted = (revisions: Int64(100_000), bytes: Int64(256 << 20))
+    /// Any other is when it takes one part in so many of its quota, or of the space that it can use.
+    static let historyShare: Int64 = 4
     /// The seconds by which a clock may be off.
     static let clockWarning: Int64 = 5
     static let clockError: Int64 = 60

@@ -22,6 +22,7 @@ package struct Problem: Equatable, Sendable {
         case daemonFailed = "daemon-failed"
         case provisioningFailed = "provisioning-failed"
         case diskFilling = "disk-filling"
+        case storeUncompacted = "store-uncompacted"
         case clockWrong = "clock-wrong"
         case duplicateName = "duplicate-name"
         case duplicateAddress = "duplicate-address"

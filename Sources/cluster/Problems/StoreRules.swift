@@ -38,7 +38,26 @@ extension ClusterView {
             return Finding(problem(fault, of: member, in: store).on(machine), after: delay)
                 .excused(if: reboots.machines.contains(machine))
         }
-        return inconsistency(store) + members + alarms(store, at: now)
+        return inconsistency(store) + members + alarms(store, at: now) + history(store)
+    }
+
+    private func history(_ store: StoreReport) -> [Finding] {
+        guard let leader = store.leader, let revision = leader.header?.revision else { return [] }
+        let old = revision - leader.compactedRevision - leader.keys
+        guard old >= max(Limits.oldRevisions, leader.keys) else { return [] }
+        let room = leader.quotaBytes > 0 ? leader.quotaBytes : leader.spaceBytes + leader.freeBytes
+        let limit = Limits.neverCompacted
+        let isUnbounded =
+            leader.compactedRevision == 0
+            && (old >= limit.revisions || leader.spaceBytes >= limit.bytes)
+        guard isUnbounded || leader.spaceBytes > room / Limits.historyShare else { return [] }
+        // The revision is rounded, because a record of the problem is itself a new revision.
+        let problem = Problem(
+            "store/history", .storeUncompacted, .warning, .init(.store, "store"),
+            "is growing with old revisions; set or lower the store option 'auto-compaction-age' "
+                + "on every member, or compact it now",
+            run: "martlet store compact \(revision - revision % Limits.oldRevisions)")
+        return [Finding(problem)]
     }
 
     private func inconsistency(_ store: StoreReport) -> [Finding] {

@@ -23,7 +23,8 @@ struct ClusterFiles {
     init(members: [ClusterMember], sshKeys: [String], storeOptions: [StoreOption], now: Int64) {
         self.members = members
         self.sshKeys = sshKeys
-        self.storeOptions = storeOptions
+        let compacts = storeOptions.contains { $0.key.hasPrefix("auto-compaction-") }
+        self.storeOptions = storeOptions + (compacts ? [] : [.defaultCompaction])
         let validity = Issuer.Validity(
             from: now - Join.clockSkew, to: now + Int64(Limits.authorityDays) * Validity.day)
         issuer = Issuer.makeCA(named: "Martlet", validity)
@@ -68,7 +69,7 @@ struct ClusterFiles {
         lines += ["martlet:", "  cluster:", "    role: \(role.rawValue)", "    members:"]
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")
-        if role == .member, !storeOptions.isEmpty {
+        if role == .member {
             lines.append("    store-options:")
             lines += storeOptions.map { "      \($0.key): \(quoted($0.value))" }
         }
