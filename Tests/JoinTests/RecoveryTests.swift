@@ -49,7 +49,7 @@ private struct Disk {
     }
 }
 
-private let record = RecoveryRecord(id: 7, replacedClusters: [1, .max].map(Hex.id))
+private let record = RecoveryRecord(id: 7, replacedClusters: [Hex.id(UInt64(1))])
 
 private func job(_ kind: RecoveryJob.Kind, _ phase: RecoveryJob.Phase = .ordered) -> RecoveryJob {
     var job = RecoveryJob(kind, record, address: "10.0.0.3")
@@ -97,7 +97,7 @@ private func job(_ kind: RecoveryJob.Kind, _ phase: RecoveryJob.Phase = .ordered
     }
 
     @Test func onlyMembersOfAReplacedClusterFollow() {
-        let status = JoinStatusResponse(replacedClusters: [1].map(Hex.id))
+        let status = JoinStatusResponse(replacedClusters: [Hex.id(UInt64(1))])
         #expect(RecoveryJob(following: status, at: "10.0.0.3", cluster: 1)?.kind == .rejoin)
         #expect(RecoveryJob(following: status, at: "10.0.0.3", cluster: 2) == nil)
     }

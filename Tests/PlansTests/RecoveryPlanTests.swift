@@ -28,6 +28,8 @@ private func machine(_ number: UInt64, _ status: RecoveryStatusResponse = .init(
     return Machine(address: "10.0.0.\(number)", answer: .status(status))
 }
 
+private func ids(_ numbers: UInt64...) -> [String] { numbers.map { Hex.id($0) } }
+
 private func lost(_ number: Int) -> Machine {
     Machine(address: "10.0.0.\(number)", answer: .unreachable("no route"))
 }
@@ -53,7 +55,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
     @Test func theLaterTermWinsOverTheLongerLog() throws {
         let survivors = [member(4, size: 5, log: (2, 900)), member(5, size: 5, log: (3, 120))]
         let chosen = try plan([lost(1), machine(2), lost(3)] + survivors)
-        #expect(chosen.machine.name == "n5" && chosen.record.replacedClusters == [1].map(Hex.id))
+        #expect(chosen.machine.name == "n5" && chosen.record.replacedClusters == ids(1))
         #expect(chosen.consequences[0].contains("only 'n1', 'n2', 'n3' are lost"))
         #expect(chosen.consequences[1].contains("'10.0.0.1', '10.0.0.3'"))
         #expect(!chosen.replacesRunning)
@@ -90,14 +92,14 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         #expect(refusal(empty).contains("add --backup"))
         let restored = try plan(empty, .init(backup: backup))
         #expect(
-            restored.record.replacedClusters == [1, 9].map(Hex.id) && !restored.replacesRunning)
+            restored.record.replacedClusters == ids(1, 9) && !restored.replacesRunning)
         #expect(
             restored.consequences == [
                 "Everything that was written after 2027-01-15T08:00:00Z is lost."
             ])
         let forced = try plan(empty + [member(3)])
         #expect(
-            forced.machine.name == "n3" && forced.record.replacedClusters == [9, 1].map(Hex.id))
+            forced.machine.name == "n3" && forced.record.replacedClusters == ids(9, 1))
     }
 
     @Test func twoClustersWithDataNeedAChoice() throws {
@@ -114,7 +116,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
     }
 
     @Test func anInterruptedRecoveryIsFollowedAndAFinishedOneIsNot() throws {
-        var record = RecoveryRecord(id: 7, replacedClusters: [1].map(Hex.id))
+        var record = RecoveryRecord(id: 7, replacedClusters: ids(1))
         let busy = machine(3, RecoveryStatusResponse(recovery: record, isRecovering: true))
         #expect(try plan([member(2, size: 5), busy]).isUnderWay)
         #expect(refusal([busy], .init(backup: backup)).contains("another recovery"))
@@ -127,9 +129,9 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
     }
 
     @Test func aSecondRecoveryStillReplacesTheFirstCluster() throws {
-        let record = RecoveryRecord(id: 7, replacedClusters: [1].map(Hex.id))
+        let record = RecoveryRecord(id: 7, replacedClusters: ids(1))
         let chosen = try plan([member(3, cluster: 5, recovery: record)])
-        #expect(!chosen.isUnderWay && chosen.record.replacedClusters == [5, 1].map(Hex.id))
+        #expect(!chosen.isUnderWay && chosen.record.replacedClusters == ids(5, 1))
     }
 
     @Test func theWaitEndsWhenAllThatRespondedVote() {
