@@ -18,7 +18,10 @@ private func member(
     return machine(
         number,
         RecoveryStatusResponse(
-            store: store, members: (1...size).map { MemberInfo(id: $0, name: "n\($0)") },
+            store: store,
+            members: (1...size).map {
+                MemberInfo(id: $0, name: "n\($0)", peerAddress: "10.0.0.\($0):2380")
+            },
             hasData: true, isEmpty: isEmpty, recovery: recovery))
 }
 
@@ -59,6 +62,11 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         #expect(chosen.consequences[0].contains("only 'n1', 'n2', 'n3' are lost"))
         #expect(chosen.consequences[1].contains("'10.0.0.1', '10.0.0.3'"))
         #expect(!chosen.replacesRunning)
+    }
+
+    @Test func aSurvivorMayKnowTheOtherMembersOnlyFromItsLog() throws {
+        let chosen = try plan([member(1, size: 1), machine(2), lost(3)])
+        #expect(chosen.consequences[0].contains("only '10.0.0.3', 'n2' are lost"))
     }
 
     @Test func choosingAShorterLogNamesTheLongerOne() throws {

@@ -74,7 +74,8 @@ def test_two_members_are_lost_and_the_command_is_interrupted():
     until("n1 waits for the existing cluster", lambda: "cluster recover" in join_status("n1"))
     rig("start", "n3")
     until("n3 has the longest log", lambda: "'n3' has the longest log" in martlet("status", code=1).stdout)
-    assert "only 'n1', 'n2' are lost" in martlet("cluster", "recover", code=2).stderr
+    question = martlet("cluster", "recover", code=2).stderr
+    assert "only 'n1', 'n2' are lost" in question, question
     assert "goes on" in martlet("cluster", "recover", "--yes", "--timeout", "1ms", code=1).stderr
     assert recover() == {"members": MEMBERS, "missing": [], "rollout_paused": False}
     await_whole(MACHINES)

@@ -27,6 +27,10 @@ package struct RecoverySurvey: Equatable, Sendable {
         var store: StatusResponse? { status?.store }
         var clusterID: String? { store?.header.map { Hex.id($0.clusterID) } }
 
+        func isAt(_ endpoint: String) -> Bool {
+            ["\(address):", "[\(address)]:"].contains(where: endpoint.hasPrefix)
+        }
+
         /// Its state in words.
         package var summary: String {
             switch answer {
@@ -49,6 +53,8 @@ package struct RecoverySurvey: Equatable, Sendable {
     struct Cluster {
         var id: String
         var machines: [Machine]
+        /// The other machines of the survey.
+        var others: [Machine]
 
         var hasLeader: Bool { machines.contains { $0.store?.leaderID != 0 } }
         var isEmpty: Bool { machines.contains { $0.status?.isEmpty == true } }
@@ -60,14 +66,21 @@ package struct RecoverySurvey: Equatable, Sendable {
             }
         }
 
-        /// The voters that do not respond, by name.
+        /// The voters that do not respond, by name. A survivor's list lacks those that only its
+        /// unapplied entries name, so any other machine may then be one.
         var lost: [String] {
-            voters.filter { voter in !machines.contains { $0.store?.header?.memberID == voter.id } }
-                .map(\.name)
+            let listed = longest.status?.members ?? []
+            let silent = listed.filter { member in
+                !member.learner && !machines.contains { $0.store?.header?.memberID == member.id }
+            }
+            let unlisted = others.filter { other in
+                longest.store?.strandedEntries != 0
+                    && !silent.contains { $0.name == other.name || other.isAt($0.peerAddress) }
+            }
+            return (silent.map(\.name) + unlisted.map(\.name)).sorted()
         }
 
-        var hasMajority: Bool { 2 * lost.count < voters.count }
-        private var voters: [MemberInfo] { longest.status?.members.filter { !$0.learner } ?? [] }
+        var hasMajority: Bool { machines.count { $0.store?.role != .learner } > lost.count }
     }
 
     package var machines: [Machine]
@@ -86,7 +99,9 @@ package struct RecoverySurvey: Equatable, Sendable {
     /// Those that no recovery has replaced.
     var clusters: [Cluster] {
         Set(machines.compactMap(\.clusterID)).subtracting(replaced).sorted().map { id in
-            Cluster(id: id, machines: machines.filter { $0.clusterID == id })
+            Cluster(
+                id: id, machines: machines.filter { $0.clusterID == id },
+                others: machines.filter { $0.clusterID != id })
         }
     }
 }
