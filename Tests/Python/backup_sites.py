@@ -24,7 +24,7 @@ def martlet(*words, code=0, stdin="", variables=None):
 
 def init(folder, name="cluster"):
     path = pathlib.Path(folder, name)
-    martlet("cluster", "init", path, "--member", "m1=127.0.0.1", "--no-install")
+    martlet("cluster", "init", path, "--member", "m1=10.99.0.1", "--no-install")
     return path
 
 

@@ -74,7 +74,8 @@ struct RecoveryBackup {
         guard decryptKey != nil || secretsKey != nil || hasToken else {
             throw refusal(
                 "it is of another cluster than '\(directory.path)': no CA key there opens it, and "
-                    + "it does not know the join token")
+                    + "it does not know the join token. If you are sure, use 'martlet store restore'"
+            )
         }
         guard secretsKey != nil || !access.carriesKeys else {
             throw refusal("no CA key in '\(directory.path)' opens its secrets key")

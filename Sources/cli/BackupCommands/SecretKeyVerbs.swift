@@ -13,9 +13,10 @@ package struct SecretSaveKeyVerb: Verb {
         entry(
             "save-key", "Save the key that secrets are encrypted with to a file.",
             more: """
-                Backups contain secrets only in encrypted form, and never this key. Save it again \
-                after each rotation, and keep it apart from the backups. Pass it to 'martlet store \
-                restore' with --secrets-key, or to 'martlet secret load-key'. Needs the role 'root'.
+                Backups contain secrets only in encrypted form, and this key only sealed for the \
+                CA. Without a CA, save it after each rotation, and keep it apart from the backups. \
+                Pass it to 'martlet store restore' with --secrets-key, or to 'martlet secret \
+                load-key'. Needs the role 'root'.
                 """)
     }
     @Argument(help: "The file to create, with mode 0600.") package var file: String
