@@ -111,7 +111,7 @@ def check_bucket(folder, bucket, variables):
     assert variables["AWS_SECRET_ACCESS_KEY"] not in shown and "backup-target" not in shown, shown
     # More than libcurl sends at once.
     for number in range(3):
-        site.call("store", "put", f"large{number}", stdin="x" * 900_000)
+        site.call("store", "put", f"large{number}", "-", stdin="x" * 900_000)
     names = [site.run("--now")["taken"] for _ in range(5)]
     assert offline_names(cluster) == names[:0:-1]
     site.kill()

@@ -74,7 +74,7 @@ def test_earlier_ca_keys_open_earlier_backups(folder):
 def test_an_empty_new_cluster_leaves_the_lost_one_s_backups_alone(folder):
     cluster, target = init(folder), pathlib.Path(folder, "target")
     lost = Site(folder, cluster).start().fill()
-    assert "No such file" in lost.call("backup", "target", "set", target, code=1).stderr
+    assert "no such file" in lost.call("backup", "target", "set", target, code=1).stderr
     assert "'/etc'" in lost.call("backup", "target", "set", "/etc/backups", code=2).stderr
     target.mkdir()
     foreign = init(folder, "foreign")
@@ -124,7 +124,7 @@ def test_backups_leave_room_for_the_store(folder):
         site.backups = pathlib.Path(place)
         small = site.run()["taken"]
         for number in range(4):
-            site.call("store", "put", f"large{number}", stdin="x" * 900_000)
+            site.call("store", "put", f"large{number}", "-", stdin="x" * 900_000)
         assert "too little free space" in site.run("--now", code=1)["errors"]
         assert site.files() == [small] and "too little free space" in site.problems()["backup-failed"]
 

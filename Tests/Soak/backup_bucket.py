@@ -52,7 +52,7 @@ def test_over_http(folder):
 
 def test_over_tls_with_a_private_ca(folder):
     certs = pathlib.Path(folder, "certs")
-    martlet("cert", "ca", "--dir", certs)
+    martlet("cert", "ca", certs)
     martlet("cert", "member", "minio", "--dir", certs, "--address", "127.0.0.1")
     shutil.copy(certs / "member-minio.crt", certs / "public.crt")
     shutil.copy(certs / "member-minio.key", certs / "private.key")
