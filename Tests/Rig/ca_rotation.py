@@ -84,7 +84,8 @@ context = ssl.create_default_context(cafile=sys.argv[2])
 context.load_cert_chain(sys.argv[1] + ".crt", sys.argv[1] + ".key")
 context.set_alpn_protocols(["martlet/1"])
 for host, port in [(1, 2380), (1, 2385), (1, 2386), (1, 2387), (1, 2390), (4, 2385), (4, 2387)]:
-    with context.wrap_socket(socket.create_connection((f"10.99.0.{host}", port), 20), server_hostname=f"10.99.0.{host}") as tls:
+    address = f"10.99.0.{host}"
+    with context.wrap_socket(socket.create_connection((address, port), 20), server_hostname=address) as tls:
         try:
             if tls.recv(1):
                 print(f"n{host}:{port}")
