@@ -156,6 +156,7 @@ let package = Package(
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
+        library("host/ObjectStorage", ["Fetch", "Daemon", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(
@@ -169,8 +170,15 @@ let package = Package(
         library(
             "cluster/ClusterOperations",
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
+        library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
+        library(
+            "cluster/Diagnostics",
+            [
+                "ClusterModel", "Timeline", "UnitFiles", "Client", "Daemon", "EventLoop", "TLS",
+                "YAML", "Wire", "Base",
+            ]),
         library("cluster/Placement", ["UnitFiles", "Base"]),
         library(
             "cluster/Records",
@@ -272,6 +280,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
+                "Diagnostics",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -352,7 +361,11 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
+                "Plans", "RPC", "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join",
+                "Tickets",
+                "ClusterModel", "ClusterOperations", "ClusterQueries", "UserOperations",
                 "CommandBase", "Archive", "Disk", "Salvage", "Secrets", "Client", "EventLoop",
+
                 "Wire", "Base", argumentParser,
             ]),
         library(
@@ -383,6 +396,7 @@ let package = Package(
                 "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
                 "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
                 "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "Diagnostics",
                 "Timeline", "UnitFiles", "Client", "EventLoop", "RPC", "TLS", "Wire", "Base",
                 argumentParser,
             ]),
@@ -433,6 +447,8 @@ let package = Package(
         tests("MVCCTests", ["MVCC", "Base"]),
         tests("WALTests", ["WAL", "Base"]),
         tests("ArchiveTests", ["Archive", "Base"]),
+        tests("BackupsTests", ["Backups"]),
+        tests("ObjectStorageTests", ["ObjectStorage", "Backups"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
         tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
         tests("DiskTests", ["Disk", "CLMDB", "WAL", "MVCC", "Base"]),
@@ -486,9 +502,11 @@ let package = Package(
                 "Command", "Problems", "UpdateOperations", "ClusterOperations", "ClusterModel",
                 "UnitFiles", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
                 "ServiceCommands", "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire",
-                "Base", "Roff", "Join", argumentParser,
+                "Base", "Roff", "Join", "Archive", "Backups", "Disk", "Passwords", "Salvage",
+                "Secrets", argumentParser,
             ],
             resources: ["Golden"]),
+        tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),
         tests("KeyImportTests", ["KeyImport", "Base"]),
         tests("DaemonTests", ["Daemon", "EventLoop", "Base"]),
         tests("DaemonMainTests", ["DaemonMain", "Daemon", "EventLoop", "Base", argumentParser]),

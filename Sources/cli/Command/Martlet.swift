@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupCommands
 internal import ClusterCommands
 package import CommandBase
 internal import Roff
@@ -36,8 +37,8 @@ package struct Martlet: ParsableCommand {
                 name: "Cluster",
                 subcommands: [
                     HealthVerb.self, StatusVerb.self, ClusterTopVerb.self, EventsVerb.self,
-                    DashboardVerb.self, WebhookNoun.self,
-                    ClusterNoun.self, MachineNoun.self,
+                    DashboardVerb.self, WebhookNoun.self, SupportBundleVerb.self,
+                    ClusterNoun.self, MachineNoun.self, BackupNoun.self,
                 ]),
             CommandGroup(
                 name: "Workload",

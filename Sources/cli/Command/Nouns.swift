@@ -48,6 +48,20 @@ package struct StoreNoun: ParsableCommand {
     package init() {}
 }
 
+package struct ClusterNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "cluster",
+            "Create a cluster's credentials and join tokens, rotate its CA, or recover it.",
+            [
+                ClusterInitVerb.self, JoinTokenNoun.self, RotateCAVerb.self,
+                ClusterRecoverVerb.self, ClusterForgetVerb.self,
+            ])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
 package struct MachineNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
@@ -69,7 +83,7 @@ package struct SecretNoun: ParsableCommand {
             "secret", "Manage secrets that are passed to units as credentials.",
             [
                 SecretPutVerb.self, SecretListVerb.self, SecretRemoveVerb.self,
-                SecretSaveKeyVerb.self, SecretLoadKeyVerb.self,
+                SecretSaveKeyVerb.self, SecretLoadKeyVerb.self, SecretRotateKeyVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

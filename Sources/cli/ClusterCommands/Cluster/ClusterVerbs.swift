@@ -8,16 +8,6 @@ internal import Provisioner
 internal import Records
 internal import Wire
 
-package struct ClusterNoun: ParsableCommand {
-    package static var configuration: CommandConfiguration {
-        noun(
-            "cluster", "Create a cluster's credentials, cloud-configs and join tokens.",
-            [ClusterInitVerb.self, JoinTokenNoun.self, RotateCAVerb.self, ClusterForgetVerb.self])
-    }
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-}
-
 package struct ClusterInitVerb: Verb {
     package static let examples = [
         Example(
@@ -145,7 +135,10 @@ package struct ClusterInitVerb: Verb {
         let lines = [
             "Wrote the CA, your credentials and two cloud-configs to \(dir).",
             installed.map { "Installed your credentials as \($0)." },
-            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.", "",
+            "Keep the directory secret: member.yaml and pki/ give full control of the cluster.",
+            "Keep a copy of it: with one backup, it is all that a recovery needs, secrets included.",
+            "The members take backups every hour; 'martlet backup target set' sends them elsewhere.",
+            "",
             "Next:",
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",
