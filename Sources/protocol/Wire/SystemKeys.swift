@@ -14,6 +14,8 @@ package enum SystemKeys {
     package static let pendingReasons = key("verdicts/")
     package static let unitLocks = key("claims/")
     package static let secrets = key("secrets/")
+    /// Which key encrypts secrets; see ROTATION in proto/raft.proto.
+    package static let keyRotation = key("keyring")
     package static let scheduler = key("scheduler")
     package static let reboots = key("reboots/")
     package static let volumes = key("volumes/")
@@ -26,6 +28,9 @@ package enum SystemKeys {
     package static let problems = key("health/problems/")
     package static let webhookStatus = key("health/webhook")
     package static let webhookURL = key("secrets/.webhook")
+    package static let backupStatuses = key("health/backups/")
+    package static let backupSeries = key("backups/series")
+    package static let backupTarget = key("secrets/.backup-target")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")
@@ -35,6 +40,11 @@ package enum SystemKeys {
     package static let rolloutLogs = key("health/rollout-logs/")
     /// Of martlet-provision; see proto/join.proto.
     package static let joinTokens = key("tokens/")
+    package static let recovery = key("recovery")
+    package static let trust = key("trust/cluster/")
+    package static let authorities = key("trust/cluster/ca")
+    package static let revocations = key("trust/cluster/revoked/")
+    package static let trustReports = key("trust/machines/")
     package static let provisioning = key("provision/machines/")
     package static let changeRequests = key("provision/requests/")
     package static let changeReports = key("provision/reports/")

@@ -30,6 +30,11 @@ enum Limits {
     /// A certificate must outlive two checks of whether it is due.
     static let shortestLifetime = Instant.Span.seconds(20)
 
+    /// For one command of a recovery, which may have to read and write the whole store.
+    static let recoveryCommand = Instant.Span.seconds(6 * 3_600)
+    /// Clients of a replaced cluster must never see a revision twice.
+    static let skippedRevisions = 1_000_000_000
+
     /// Connections to the join port, and admissions under way. More are refused as overloaded.
     static let connections = 256
     static let admissions = 32
@@ -38,6 +43,11 @@ enum Limits {
     static let refusalInterval = Instant.Span.seconds(10)
     /// The seconds for which a refusal over a duplicate name is a problem of the cluster.
     static let conflictTTL: Int64 = 20
+
+    /// Seconds between checks for revocations that have expired.
+    static let trustCheck: Int64 = 3_600
+    /// Bytes of the file of a `MachineTrust`.
+    static let trustFile = 4 << 20
 
     /// Bytes of a certificate, a key or a config file.
     static let file = 256 * 1024

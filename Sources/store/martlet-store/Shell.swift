@@ -612,6 +612,7 @@ final class Shell {
             try read(from: engine)
             store.step(.snapshot(.restored(transfer: transfer, tables: tables)), at: loop.now)
             measureSpace()
+            secrets.wake()
         } catch {
             stop(error)
         }

@@ -1,0 +1,66 @@
+package import TLS
+
+/// Replaces the credentials in the text of a cloud-config, and leaves every other byte as it is.
+package struct CloudConfigText: Equatable, Sendable {
+    package private(set) var bytes: [UInt8]
+
+    package init(_ bytes: [UInt8]) { self.bytes = bytes }
+
+    /// Replaces the certificates and keys of the `old` CAs, and the tokens that name them.
+    package mutating func replaceCredentials(of old: [Authority], with new: Issuer) {
+        let keys = privateKeys
+        for authority in old {
+            replaceTokens(of: authority, with: JoinToken(of: new))
+            replace(pem: authority.pem, with: new.certificate.pem)
+            for key in keys where authority.issuer(with: key) != nil {
+                replace(pem: key.pem, with: new.key.pem)
+            }
+        }
+    }
+
+    private var privateKeys: [PrivateKey] {
+        let text = bytes.replacing(Array("\\n".utf8), with: [0x0A])
+        let end = Array("-----END PRIVATE KEY-----".utf8)
+        return text.ranges(of: Array("-----BEGIN PRIVATE KEY-----".utf8)).compactMap { start in
+            guard let last = text[start.upperBound...].firstRange(of: end) else { return nil }
+            let pem = Array(text[start.lowerBound..<last.upperBound])
+            return try? PrivateKey(pem: pem.span)
+        }
+    }
+
+    /// Whether it has the CA's token and, where it has a CA at all, that CA.
+    package func hasOnlyCredentials(of ca: Issuer) -> Bool {
+        let has = { (text: String) in bytes.firstRange(of: Array(text.utf8)) != nil }
+        let hasPEM = { (pem: [UInt8]) in
+            CloudConfigText.body(pem).allSatisfy { bytes.firstRange(of: $0) != nil }
+        }
+        return has(JoinToken(of: ca).text)
+            && (!has("ca-key") || hasPEM(ca.key.pem) && hasPEM(ca.certificate.pem))
+    }
+
+    private mutating func replaceTokens(of authority: Authority, with token: JoinToken) {
+        let prefix = Array(token.pinned(to: authority.fingerprint).withoutSecret.utf8)
+        for range in bytes.ranges(of: prefix).reversed() {
+            let secret = bytes[range.upperBound...].prefix {
+                $0 > 0x20 && !"\"',}".utf8.contains($0)
+            }
+            bytes.replaceSubrange(range.lowerBound..<secret.endIndex, with: Array(token.text.utf8))
+        }
+    }
+
+    /// The new lines get whatever separates the old ones: an indented line break, or `\n` in a quoted string.
+    private mutating func replace(pem old: [UInt8], with new: [UInt8]) {
+        let (before, after) = (CloudConfigText.body(old), CloudConfigText.body(new))
+        guard before.count > 1, let first = bytes.firstRange(of: before[0]),
+            let second = bytes[first.upperBound...].firstRange(of: before[1])
+        else { return }
+        let separator = Array(bytes[first.upperBound..<second.lowerBound])
+        bytes.replace(
+            Array(before.joined(separator: separator)),
+            with: Array(after.joined(separator: separator)))
+    }
+
+    private static func body(_ pem: [UInt8]) -> [[UInt8]] {
+        pem.split(separator: 0x0A).dropFirst().dropLast().map(Array.init)
+    }
+}
