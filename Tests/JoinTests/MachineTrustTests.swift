@@ -128,6 +128,18 @@ extension MachineTrust.Stored {
         }
     }
 
+    @Test mutating func aMembersLogSaysWhyAnOldCloudConfigIsRefused() {
+        cluster.run()
+        let own = JoinToken(of: cluster.current)
+        let request = JoinRequest(
+            token: own.pinned(to: cluster.first.certificate.fingerprint).withoutSecret)
+        let trust = cluster.machines[0].trust
+        let failure = #expect(throws: JoinFailure.self) {
+            try Admission(request, from: .init(address: "10.0.0.9"), token: own, trust: trust)
+        }
+        #expect(failure?.description.contains("before the CA was rotated") == true)
+    }
+
     @Test mutating func anOldTokenAdmitsOnlyMachinesOfTheCluster() {
         cluster.run()
         let worker = cluster.machines[2]

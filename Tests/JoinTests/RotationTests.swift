@@ -7,7 +7,7 @@ import Testing
 @Suite struct RotationTests {
     private func advice(_ step: Rotation.Step) -> [String] {
         guard case .wait(let laggards) = step else { return ["\(step)"] }
-        return laggards.map { "\($0.name): \($0.advice ?? "")" }
+        return laggards.map { "\($0.name): \($0.advice)" }
     }
 
     private func refusal(_ step: Rotation.Step) -> String {
@@ -68,9 +68,14 @@ import Testing
 
     @Test func aRunningMachineWithAnOlderReleaseIsNeverLeftBehind() {
         var cluster = RotatingCluster()
-        cluster.machines[2].runsOlderRelease = true
-        #expect(advice(cluster.run(Rotation(skipping: ["w1"])))[0].contains("older release"))
-        #expect(cluster.record.phase == .trusting && cluster.isConnected)
+        // The second time it has a report from the first.
+        for _ in 0..<2 {
+            cluster.machines[2].runsOlderRelease = true
+            #expect(advice(cluster.run(Rotation(skipping: ["w1"])))[0].contains("older release"))
+            #expect(cluster.record.phase == .trusting && cluster.isConnected)
+            cluster.machines[2].runsOlderRelease = false
+            #expect(cluster.run() == .finish)
+        }
     }
 
     @Test func theReportOfAnEarlierMachineWithTheNameDoesNotCount() {

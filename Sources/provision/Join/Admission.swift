@@ -73,11 +73,23 @@ package struct Admission: Equatable, Sendable {
         }
     }
 
+    private static let retirement =
+        "the token is from before the CA was rotated; use the current cloud-config"
+
     /// Throws unless the token is one of this cluster's. Returns whether it is from before a rotation.
     private static func check(
         _ text: String, _ own: JoinToken, _ stored: TokenRecord?, _ trust: MachineTrust?
     ) throws(JoinFailure) -> Bool {
         var (shown, record) = (text, stored)
+        // A machine that does not recognise the CA sends its token without the secret.
+        if let authorities = trust?.authorities,
+            authorities.chain.contains(where: {
+                authorities.hasRetired($0.generation)
+                    && text == own.pinned(to: $0.fingerprint).withoutSecret
+            })
+        {
+            throw .refused(retirement)
+        }
         if let token = JoinToken(text), trust?.fingerprints.contains(token.caHash) == true {
             shown = token.pinned(to: own.caHash).text
         }
@@ -89,9 +101,7 @@ package struct Admission: Equatable, Sendable {
     }
 
     private static func lapse(_ state: String, isRetired: Bool) -> String? {
-        if isRetired {
-            return "the token is from before the CA was rotated; use the current cloud-config"
-        }
+        if isRetired { return retirement }
         return state == "valid"
             ? nil : "the token is \(state); 'martlet cluster token create' makes a new one"
     }

@@ -185,7 +185,7 @@ final class RotationRun {
         let isOver = Loop.clock >= deadline
         if isOver || Loop.clock.since(waiting?.since ?? Loop.clock) >= Limits.rotationPatience {
             for laggard in laggards {
-                if let advice = laggard.advice { say("'\(laggard.name)': \(advice)") }
+                say("'\(laggard.name)': \(laggard.advice)")
             }
         }
         guard !isOver else {

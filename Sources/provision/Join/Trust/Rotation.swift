@@ -54,7 +54,7 @@ package struct Rotation: Equatable, Sendable {
     package struct Laggard: Equatable, Sendable {
         package var name: String
         /// Why it may never get there, and what to do about that.
-        package var advice: String?
+        package var advice: String
         /// Where to send the new CA's key, if that is what it lacks.
         package var needsKeyAt: String?
     }
@@ -163,7 +163,7 @@ package struct Rotation: Equatable, Sendable {
         else { return nil }
         let isReady = machine.report?.position.generation == authorities.newest.generation
         return Laggard(
-            name: machine.name, advice: machine.advice(canCatchUp: canCatchUp),
+            name: machine.name, advice: machine.advice(authorities),
             needsKeyAt: isReady && !canCatchUp ? machine.memberHost : nil)
     }
 }
@@ -184,7 +184,7 @@ extension Rotation.Machine {
         return authorities.phase == .trusting || report.issuer == authorities.newest.generation
     }
 
-    fileprivate func advice(canCatchUp: Bool) -> String? {
+    fileprivate func advice(_ authorities: Authorities) -> String {
         let removal = "'martlet machine remove \(name)'"
         guard let identity else {
             return
@@ -195,10 +195,11 @@ extension Rotation.Machine {
         }
         guard isOnline else {
             return "it is offline. Start it; if it is gone for good, run \(removal)"
-                + (canCatchUp ? "; to let it catch up later, add --skip \(name)" : "")
+                + (canCatchUp(with: authorities)
+                    ? "; to let it catch up later, add --skip \(name)" : "")
         }
-        guard report == nil else { return nil }
-        return "it does not report. If it runs an older release, update it; otherwise see "
-            + "'journalctl -u martlet-provision' there"
+        let log = "see 'journalctl -u martlet-provision' there"
+        guard report?.position != authorities.position else { return "it is late; \(log)" }
+        return "it does not follow. If it runs an older release, update it; otherwise \(log)"
     }
 }

@@ -13,7 +13,6 @@ from secure_cluster import (
     OPERATOR,
     WORKER,
     await_joined,
-    await_machines,
     await_voters,
     cloud_config,
     join_status,
@@ -56,6 +55,14 @@ def setup():
         provision(name, cloud_config("member" if name in MEMBERS else "worker"))
     await_voters(3)
     await_machines([*MEMBERS, WORKER, SPARE])
+
+
+def await_machines(names):
+    def question():
+        done = operator("machine", "list", "--json", check=False)
+        return set(names) <= {row["machine"] for row in json.loads(done.stdout or "[]") if row["there"]}
+
+    until(f"{names} are online", question)
 
 
 def credentials(stem, ca=FOLDER):
@@ -179,6 +186,7 @@ def test_a_rotation_fails_no_request_although_a_member_and_the_command_crash():
     node("n3", "cp", "-a", FOLDER, OLD)
     write("n3", "/run/app.service", SERVICE)
     operator("unit", "start", "/run/app.service")
+    operator("store", "backup", f"{OLD}/before.backup")
     before = [processes("n1"), processes(WORKER), show(WORKER, "app.service", "MainPID")]
     loads = {"n3": "store get a", "n1": "store get a", WORKER: "store member list"}
     for name, request in loads.items():
@@ -248,6 +256,26 @@ def test_an_old_cloud_config_does_not_bring_the_old_ca_back():
 
 
 @slow
+def test_a_backup_from_before_the_rotation_does_not_bring_the_old_ca_back():
+    running = show(WORKER, "app.service", "MainPID")
+    for name in MEMBERS:
+        reset(name)
+    for name in MEMBERS:
+        provision(name, cloud_config("member"))
+    words = ("cluster", "recover", FOLDER, "--yes", "--overwrite", "--backup", f"{OLD}/before.backup")
+    for name in MEMBERS:
+        until("its join port is open", lambda name=name: ":2386 " in node(name, "ss", "-ltn").stdout)
+    operator(*words)
+    await_voters(3)
+    await_machines([*MEMBERS, WORKER, SPARE])
+    assert operator("store", "get", "b", check=False).stdout == ""
+    assert show(WORKER, "app.service", "MainPID") == running
+    for name in [*MEMBERS, WORKER]:
+        assert trusted(name) == ["Martlet generation 2"]
+    assert accepting(f"{OLD}/pki/client-root") == []
+
+
+@slow
 def test_only_the_new_cloud_configs_admit_a_machine():
     reset(SPARE)
     remove(SPARE)
@@ -288,7 +316,8 @@ def test_a_removed_member_is_refused_and_a_second_rotation_goes_on_without_it():
     until("every port refuses it", lambda: not accepting(stem))
     assert json.loads(rotate("--json").stdout)["generation"] == 3
     assert accepting(stem) == []
-    assert "holder" not in node(WORKER, "cat", f"{PKI}/ca.crt.denied").stdout
+    # Only the entry from during the rotation is left.
+    assert node(WORKER, "cat", f"{PKI}/ca.crt.denied").stdout.count("holder") == 1
     await_voters(3)
     assert node("n1", "cat", f"{PKI}/ca.key").stdout.splitlines()[2] in cloud_config("member")
     rig("start", SPARE)
