@@ -69,7 +69,7 @@ package struct TLSFiles: Equatable {
         let denied = try TLSFiles.denied(beside: authority)
         // The list of a retired CA names only certificates that are refused anyway.
         let revoked = try lists().filter { denied.reissued == nil || $0.isOf(authorities) }
-        try check(papers.certificate, at: now)
+        try check(papers.certificate, authorities, at: now)
         try check(papers, authorities, use)
         do throws(CertificateError) {
             return try TLSContext(
@@ -165,12 +165,18 @@ package struct TLSFiles: Equatable {
         "run 'chmod 640 \(path)' and, for Martlet's systemd units, 'chown root:martlet \(path)'"
     }
 
-    private func check(_ own: Certificate, at now: Instant) throws(Fault) {
+    private func check(_ own: Certificate, _ authorities: [Certificate], at now: Instant)
+        throws(Fault)
+    {
         let seconds = Int64(now.nanoseconds / 1_000_000_000)
         if own.notAfter <= seconds {
+            let advice =
+                authorities.allSatisfy { $0.notAfter <= seconds }
+                ? "so has its CA. Check the system clock; only a valid CA can be rotated"
+                : "renew it with 'martlet cert'"
             throw Fault(
                 what: "certificate", path: certificate,
-                why: "it expired on \(Day.text(own.notAfter)); renew it with 'martlet cert'")
+                why: "it expired on \(Day.text(own.notAfter)); \(advice)")
         }
         if own.notBefore > seconds {
             throw Fault(
