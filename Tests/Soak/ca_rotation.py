@@ -13,7 +13,6 @@ from secure_cluster import (
     OPERATOR,
     WORKER,
     await_joined,
-    await_machines,
     await_voters,
     cloud_config,
     join_status,
@@ -58,6 +57,14 @@ def setup():
     await_machines([*MEMBERS, WORKER, SPARE])
 
 
+def await_machines(names):
+    def question():
+        done = operator("machine", "list", "--json", check=False)
+        return set(names) <= {row["machine"] for row in json.loads(done.stdout or "[]") if row["there"]}
+
+    until(f"{names} are online", question)
+
+
 def credentials(stem, ca=FOLDER):
     return ["--host", STORE, "--ca", f"{ca}/pki/ca.crt", "--cert", f"{stem}.crt", "--key", f"{stem}.key"]
 
@@ -84,7 +91,8 @@ context = ssl.create_default_context(cafile=sys.argv[2])
 context.load_cert_chain(sys.argv[1] + ".crt", sys.argv[1] + ".key")
 context.set_alpn_protocols(["martlet/1"])
 for host, port in [(1, 2380), (1, 2385), (1, 2386), (1, 2387), (1, 2390), (4, 2385), (4, 2387)]:
-    with context.wrap_socket(socket.create_connection((f"10.99.0.{host}", port), 20), server_hostname=f"10.99.0.{host}") as tls:
+    address = f"10.99.0.{host}"
+    with context.wrap_socket(socket.create_connection((address, port), 20), server_hostname=address) as tls:
         try:
             if tls.recv(1):
                 print(f"n{host}:{port}")
@@ -178,6 +186,7 @@ def test_a_rotation_fails_no_request_although_a_member_and_the_command_crash():
     node("n3", "cp", "-a", FOLDER, OLD)
     write("n3", "/run/app.service", SERVICE)
     operator("unit", "start", "/run/app.service")
+    operator("store", "backup", f"{OLD}/before.backup")
     before = [processes("n1"), processes(WORKER), show(WORKER, "app.service", "MainPID")]
     loads = {"n3": "store get a", "n1": "store get a", WORKER: "store member list"}
     for name, request in loads.items():
@@ -247,6 +256,26 @@ def test_an_old_cloud_config_does_not_bring_the_old_ca_back():
 
 
 @slow
+def test_a_backup_from_before_the_rotation_does_not_bring_the_old_ca_back():
+    running = show(WORKER, "app.service", "MainPID")
+    for name in MEMBERS:
+        reset(name)
+    for name in MEMBERS:
+        provision(name, cloud_config("member"))
+    words = ("cluster", "recover", FOLDER, "--yes", "--overwrite", "--backup", f"{OLD}/before.backup")
+    for name in MEMBERS:
+        until("its join port is open", lambda name=name: ":2386 " in node(name, "ss", "-ltn").stdout)
+    operator(*words)
+    await_voters(3)
+    await_machines([*MEMBERS, WORKER, SPARE])
+    assert operator("store", "get", "b", check=False).stdout == ""
+    assert show(WORKER, "app.service", "MainPID") == running
+    for name in [*MEMBERS, WORKER]:
+        assert trusted(name) == ["Martlet generation 2"]
+    assert accepting(f"{OLD}/pki/client-root") == []
+
+
+@slow
 def test_only_the_new_cloud_configs_admit_a_machine():
     reset(SPARE)
     remove(SPARE)
@@ -287,7 +316,8 @@ def test_a_removed_member_is_refused_and_a_second_rotation_goes_on_without_it():
     until("every port refuses it", lambda: not accepting(stem))
     assert json.loads(rotate("--json").stdout)["generation"] == 3
     assert accepting(stem) == []
-    assert "holder" not in node(WORKER, "cat", f"{PKI}/ca.crt.denied").stdout
+    # Only the entry from during the rotation is left.
+    assert node(WORKER, "cat", f"{PKI}/ca.crt.denied").stdout.count("holder") == 1
     await_voters(3)
     assert node("n1", "cat", f"{PKI}/ca.key").stdout.splitlines()[2] in cloud_config("member")
     rig("start", SPARE)
