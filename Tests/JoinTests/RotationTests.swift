@@ -135,6 +135,10 @@ import Testing
         var config = CloudConfigText(
             text(cluster.first, JoinToken(caHash: cluster.first.certificate.fingerprint)))
         #expect(!config.hasOnlyCredentials(of: cluster.current))
+        #expect(config.issuers.map(\.key.pem) == [cluster.first.key.pem])
+        var forgotten = config
+        forgotten.replaceCredentials(of: [], with: cluster.current)
+        #expect(forgotten.bytes == text(cluster.current, JoinToken(of: cluster.current)))
         for _ in 0..<2 {
             config.replaceCredentials(
                 of: [cluster.record.chain[0]], with: cluster.current)

@@ -76,13 +76,20 @@ struct ClusterFolder {
         try Descriptor.replace(caKey, new.key.pem, mode: 0o600)
     }
 
-    /// A revocation list cannot be continued with another CA.
-    private func retire(_ old: Issuer, for new: Issuer) throws(CommandError) {
-        guard old.certificate.fingerprint != new.certificate.fingerprint else { return }
+    /// Returns its path without the suffix.
+    @discardableResult
+    private func keep(_ old: Issuer) throws(CommandError) -> String {
         let authority = Authority(old.certificate)
         let name = "\(previous)/ca-\(authority.generation)-\(authority.fingerprint.prefix(8))"
         try Descriptor.makeFolder(previous)
         try Descriptor.replace(name + ".key", old.key.pem, mode: 0o600)
+        return name
+    }
+
+    /// A revocation list cannot be continued with another CA.
+    private func retire(_ old: Issuer, for new: Issuer) throws(CommandError) {
+        guard old.certificate.fingerprint != new.certificate.fingerprint else { return }
+        let name = try keep(old)
         let list = CADirectory(path: pki).crlPath
         guard Descriptor.exists(list) else { return }
         try Descriptor.replace(name + ".crl", try Descriptor.readAll(path: list), mode: 0o644)
@@ -119,6 +126,9 @@ struct ClusterFolder {
         throws(CommandError) -> Bool
     {
         var text = CloudConfigText(try Descriptor.readAll(path: file))
+        for old in text.issuers where old.certificate.fingerprint != new.certificate.fingerprint {
+            try keep(old)
+        }
         text.replaceCredentials(of: authorities.chain.dropLast(), with: new)
         try Descriptor.replace(file, text.bytes, mode: 0o600)
         return text.hasOnlyCredentials(of: new)

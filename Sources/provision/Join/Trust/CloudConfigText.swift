@@ -6,25 +6,34 @@ package struct CloudConfigText: Equatable, Sendable {
 
     package init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// Replaces the certificates and keys of the `old` CAs, and the tokens that name them.
+    /// The CAs that it has with their keys, and that a token in it names.
+    package var issuers: [Issuer] {
+        let keys = blocks("PRIVATE KEY").compactMap { try? PrivateKey(pem: $0.span) }
+        return authorities.flatMap { keys.compactMap($0.issuer) }
+    }
+
+    /// Replaces the tokens that name one of the `old` CAs or a CA in the text, and those CAs' certificates and keys.
+    /// A cluster that was restored from a backup may not remember the CA in the text.
     package mutating func replaceCredentials(of old: [Authority], with new: Issuer) {
-        let keys = privateKeys
-        for authority in old {
+        for issuer in issuers { replace(pem: issuer.key.pem, with: new.key.pem) }
+        for authority in old + authorities {
             replaceTokens(of: authority, with: JoinToken(of: new))
             replace(pem: authority.pem, with: new.certificate.pem)
-            for key in keys where authority.issuer(with: key) != nil {
-                replace(pem: key.pem, with: new.key.pem)
-            }
         }
     }
 
-    private var privateKeys: [PrivateKey] {
+    private var authorities: [Authority] {
+        blocks("CERTIFICATE").compactMap { Authority(pem: $0, endorsement: []) }
+            .filter { bytes.firstRange(of: Array(".\($0.fingerprint).".utf8)) != nil }
+    }
+
+    private func blocks(_ label: String) -> [[UInt8]] {
         let text = bytes.replacing(Array("\\n".utf8), with: [0x0A])
-        let end = Array("-----END PRIVATE KEY-----".utf8)
-        return text.ranges(of: Array("-----BEGIN PRIVATE KEY-----".utf8)).compactMap { start in
-            guard let last = text[start.upperBound...].firstRange(of: end) else { return nil }
-            let pem = Array(text[start.lowerBound..<last.upperBound])
-            return try? PrivateKey(pem: pem.span)
+        let end = Array("-----END \(label)-----".utf8)
+        return text.ranges(of: Array("-----BEGIN \(label)-----".utf8)).compactMap { start in
+            text[start.upperBound...].firstRange(of: end).map {
+                Array(text[start.lowerBound..<$0.upperBound])
+            }
         }
     }
 
