@@ -5,7 +5,6 @@ usage: test_space.py MARTLET_STORE [TEST...]   martlet lies beside martlet-store
 tests all are run.
 """
 
-import base64
 import ctypes
 import json
 import os
@@ -21,16 +20,20 @@ from test_disks import CLONE_NEWNS, attempt, put, status, volume, with_volumes
 from test_scenarios import ballast, drain, run, single
 from test_start import LIMIT, Member, Trio
 
-VALUE_BYTES = 100_000
+MEGABYTE = 1_000_000
 
 
-def store(port, prefix, megabytes, value_bytes=VALUE_BYTES):
-    """Imports random values, and returns the error if the store does not take them all."""
-    values = (base64.b64encode(os.urandom(value_bytes)) for _ in range(megabytes * 1_000_000 // value_bytes))
-    rows = "".join(json.dumps({"key": f"{prefix}{number:06}", "value64": value.decode()}) + "\n"
-                   for number, value in enumerate(values))
-    done = attempt("--host", f"127.0.0.1:{port}", "store", "import", "-", "--timeout", "60s", input=rows)
-    return done.stderr if done.returncode else None
+def store(port, prefix, megabytes, value_bytes=MEGABYTE):
+    """Returns the error if the store does not take that much. Small values go in transactions of 100."""
+    count = min(100, MEGABYTE // value_bytes)
+    for batch in range(megabytes * MEGABYTE // (count * value_bytes)):
+        words, text = ["put", f"{prefix}{batch:06}", "-"], "v" * value_bytes
+        if count > 1:
+            words, text = ["txn"], "\n" + "".join(f"put {prefix}{batch:06}/{n:02} {text}\n" for n in range(count))
+        done = attempt("--host", f"127.0.0.1:{port}", "store", *words, "--timeout", "60s", input=text)
+        if done.returncode:
+            return done.stderr
+    return None
 
 
 def delete(port, prefix):
@@ -60,7 +63,7 @@ def expect_sound(data):
     run("store", "verify", "--data-dir", data)
 
 
-def deleting_and_compacting_frees_a_full_volume(folder, value_bytes=VALUE_BYTES):
+def deleting_and_compacting_frees_a_full_volume(folder, value_bytes=MEGABYTE):
     def test():
         metrics = free_port()
         port = free_port()
@@ -87,7 +90,7 @@ def deleting_and_compacting_frees_a_full_volume(folder, value_bytes=VALUE_BYTES)
 
 @slow
 def deleting_small_values_frees_a_full_volume(folder):
-    deleting_and_compacting_frees_a_full_volume(folder, 500)
+    deleting_and_compacting_frees_a_full_volume(folder, 1000)
 
 
 @slow
