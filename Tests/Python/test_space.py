@@ -105,8 +105,8 @@ def a_checkpoint_that_does_not_fit_raises_the_alarm(folder):
         # Neither a restart nor another program that takes the remaining space is in the way.
         member.stop(signal.SIGKILL)
         ballast(volume(folder, "data"))
-        member, port = single(folder)
-        drain(member)
+        drain(Member(folder, "--listen", f"127.0.0.1:{port}", "--metrics-address", "none").started())
+        until("it has the alarm again", lambda: status(port)["alarms"])
         compact(port, revision)
         expect_space_for(port, "b", 30)
     with_volumes(folder, ["data"], test)
