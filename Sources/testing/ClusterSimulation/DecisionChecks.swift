@@ -141,16 +141,11 @@ extension LeaderView {
     }
 
     private func checkPendingUnits(_ world: World) {
-        for (name, desired) in wanted where desired.target != .inactive {
-            let unit = name.description
+        for (name, desired) in unexplained {
             guard let unitSpec = world.unitSpec(desired.text, of: name), !unitSpec.isGlobal,
-                !unitSpec.isJob,
-                !isStillGlobal(name, world)
+                !unitSpec.isJob, !isStillGlobal(name, world)
             else { continue }
-            let isSomewhere = places(unit).contains { machine($0) != nil }
-            if !isSomewhere, pendingReason(unit) == nil {
-                world.fail("'\(unit)' is pending without a reason")
-            }
+            world.fail("'\(name)' is pending without a reason")
         }
     }
 

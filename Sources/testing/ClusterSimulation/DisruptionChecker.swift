@@ -90,7 +90,7 @@ struct DisruptionChecker {
     private static func isOver(
         _ unit: String, _ disruption: Disruption, _ view: LeaderView, _ world: World, at time: Time
     ) -> Bool {
-        let name = try! UnitName(unit)
+        let name = world.unitName(unit)
         // Jobs have no budget, so a unit that has become a job no longer counts.
         guard let desired = view.desiredState(of: name),
             let unitSpec = world.unitSpec(desired.text, of: name),
@@ -98,7 +98,7 @@ struct DisruptionChecker {
         else { return true }
         let places = view.places(unit)
         return time.now >= disruption.since + unitSpec.update.deadline
-            || (!places.isEmpty && places.allSatisfy { view.machine($0) == nil })
+            || (!places.isEmpty && !places.contains(where: view.isRegistered))
             || places.contains {
                 view.isSteady(unit, on: $0) || view.condition(unit, on: $0) == .hopeless
             }

@@ -10,6 +10,10 @@ import Wire
 /// view, because it cannot act on changes that have not reached it.
 struct LeaderView {
     private(set) var desiredStates: [String: UnitWish] = [:]
+    /// The units that each desired state stands for: itself, or the instances of a template.
+    private var members: [String: [UnitName]] = [:]
+    /// By machine, the units that have an assignment or a report there.
+    private var residents: [String: Set<String>] = [:]
     private(set) var rollouts: [String: RolloutRecord] = [:]
     private(set) var runs: [String: Run] = [:]
     private var records: [String: MachineRecord] = [:]
@@ -25,7 +29,7 @@ struct LeaderView {
     mutating func apply(_ key: [UInt8], _ value: [UInt8]?, _ prefix: [UInt8]) {
         let name = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
         switch prefix {
-        case SystemKeys.units: desiredStates[name] = LeaderView.read(value)
+        case SystemKeys.units: set(name, LeaderView.read(value))
         case SystemKeys.machines: records[name] = LeaderView.read(value)
         case SystemKeys.machineMarks: marks[name] = LeaderView.read(value)
         case SystemKeys.reboots: reboots[name] = LeaderView.read(value)
@@ -41,7 +45,24 @@ struct LeaderView {
         case SystemKeys.reports:
             let (machine, unit) = SystemKeys.pair(key)!
             reports[unit.description, default: [:]][machine] = LeaderView.read(value)
+            updateResidents(unit.description, on: machine)
         default: break
+        }
+    }
+
+    private mutating func set(_ unit: String, _ desired: UnitWish?) {
+        let name = try! UnitName(unit)
+        desiredStates[unit] = desired
+        members[unit] = desired.map {
+            name.isTemplate ? (0..<Int($0.count)).map { name.instance($0 + 1) } : [name]
+        }
+    }
+
+    private mutating func updateResidents(_ unit: String, on machine: String) {
+        if assignments[unit]?[machine] != nil || reports[unit]?[machine] != nil {
+            residents[machine, default: []].insert(unit)
+        } else {
+            residents[machine]?.remove(unit)
         }
     }
 
@@ -50,6 +71,7 @@ struct LeaderView {
         var new = new
         if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
         assignments[unit, default: [:]][machine] = new
+        updateResidents(unit, on: machine)
     }
 
     static func read<Message: WireMessage>(_ value: [UInt8]?) -> Message? {
@@ -82,15 +104,28 @@ struct LeaderView {
         records[name].map { Machine($0, marks[name], name: name) }
     }
 
+    func isRegistered(_ machine: String) -> Bool { records.index(forKey: machine) != nil }
+
     // MARK: Assignments
 
     /// The machines on which the unit is assigned, or runs without an assignment.
     func places(_ unit: String) -> [String] {
-        let assigned = (assignments[unit] ?? [:]).filter { $0.value.target != .gone }.map(\.key)
-        let strays = (reports[unit] ?? [:]).filter {
-            assignments[unit]?[$0.key] == nil && $0.value.condition == .up
-        }.map(\.key)
-        return (assigned + strays).sorted()
+        let assigned = assignments[unit] ?? [:]
+        var places: [String] = []
+        for (machine, assignment) in assigned where assignment.target != .gone {
+            places.append(machine)
+        }
+        for (machine, report) in reports[unit] ?? [:]
+        where assigned[machine] == nil && report.condition == .up {
+            places.append(machine)
+        }
+        if places.count > 1 { places.sort() }
+        return places
+    }
+
+    private func isOnRegisteredMachine(_ unit: String) -> Bool {
+        for machine in places(unit) where isRegistered(machine) { return true }
+        return false
     }
 
     /// A removal that its machine has not confirmed yet.
@@ -134,14 +169,17 @@ struct LeaderView {
 
     /// All units on the machine, with the options of the unit files that they have there.
     func neighbours(on machine: String, _ world: World) -> [(name: UnitName, unitSpec: UnitSpec)] {
-        Set(assignments.keys).union(reports.keys).sorted().compactMap { unit in
-            let isLeaving =
-                assignments[unit]?[machine]?.target == .gone && isUp(unit, on: machine)
-            guard isLeaving || places(unit).contains(machine) else { return nil }
-            let name = try! UnitName(unit)
-            return (assignments[unit]?[machine]?.text ?? strayText(unit, on: machine))
-                .flatMap { world.unitSpec($0, of: name) }.map { (name, $0) }
+        var neighbours: [(name: UnitName, unitSpec: UnitSpec)] = []
+        for unit in (residents[machine] ?? []).sorted() {
+            let assignment = assignments[unit]?[machine]
+            let isAssigned = assignment != nil && assignment?.target != .gone
+            guard isAssigned || isUp(unit, on: machine),
+                let text = assignment?.text ?? strayText(unit, on: machine)
+            else { continue }
+            let name = world.unitName(unit)
+            if let unitSpec = world.unitSpec(text, of: name) { neighbours.append((name, unitSpec)) }
         }
+        return neighbours
     }
 
     /// The unit file of an unassigned running unit is known only if it is the desired version.
@@ -155,12 +193,30 @@ struct LeaderView {
 
     /// Every unit with its desired state, with templates expanded into instances.
     var wanted: [(name: UnitName, wish: UnitWish)] {
-        desiredStates.keys.sorted().flatMap { text -> [(name: UnitName, wish: UnitWish)] in
-            let (name, desired) = (try! UnitName(text), desiredStates[text]!)
-            guard name.isTemplate else { return [(name, desired)] }
-            return (0..<Int(desired.count)).map { (name.instance($0 + 1), desired) }
-                .filter { desiredStates[$0.0.description] == nil }
+        var wanted: [(name: UnitName, wish: UnitWish)] = []
+        for unit in desiredStates.keys.sorted() {
+            let desired = desiredStates[unit]!
+            for name in members[unit]!
+            where name.description == unit || members[name.description] == nil {
+                wanted.append((name, desired))
+            }
         }
+        return wanted
+    }
+
+    /// The units that should be loaded or run, are on no registered machine, and have no reason.
+    var unexplained: [(name: UnitName, wish: UnitWish)] {
+        var found: [(name: UnitName, wish: UnitWish)] = []
+        for (unit, names) in members {
+            for name in names
+            where !isOnRegisteredMachine(name.description) && pendingReason(name.description) == nil
+                && (name.description == unit || members[name.description] == nil)
+                && desiredStates[unit]!.target != .inactive
+            {
+                found.append((name, desiredStates[unit]!))
+            }
+        }
+        return found.sorted { $0.name < $1.name }
     }
 
     /// The unit's desired state, or nil if it is inactive. `surplus` allows for surge instances.

@@ -49,14 +49,17 @@ final class SimulatedReplica {
     /// Delivers all new changes in one batch.
     func deliverChanges() {
         guard !isOver, !isBusy, let seen else { return }
-        guard cluster == process.world.store.cluster else { return read() }
-        let changes = process.world.store.changes
+        let world = process.world
+        guard cluster == world.store.cluster else { return read() }
+        guard seen < world.store.changes.count else { return }
+        let changes = world.store.changes
         guard changes[seen...].contains(where: { $0.key.starts(with: prefix) }) else {
             self.seen = changes.count
             return
         }
         isBusy = true
-        process.after(process.world.delay(process.node)) { [self] in arrive(changes.count) }
+        // Capturing the array would make the store copy it at its next change.
+        process.after(world.delay(process.node)) { [self, end = changes.count] in arrive(end) }
     }
 
     private func arrive(_ end: Int) {

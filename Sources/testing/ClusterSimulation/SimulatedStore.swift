@@ -51,9 +51,11 @@ struct SimulatedStore {
     private(set) var unavailableSince: Moment?
 
     func range(_ prefix: [UInt8]) -> [KeyValue] {
-        entries.filter { $0.key.starts(with: prefix) }
-            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
-            .map { KeyValue(key: $0.key, modRevision: $0.value.modified, value: $0.value.value) }
+        var pairs: [KeyValue] = []
+        for (key, entry) in entries where key.starts(with: prefix) {
+            pairs.append(KeyValue(key: key, modRevision: entry.modified, value: entry.value))
+        }
+        return pairs.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }
 
     /// An election is read as one key, whose creation revision is the token of its leader.

@@ -30,12 +30,14 @@ final class SimulatedSystemd {
     private unowned let node: Node
     let fences: SimulatedFenceTimers
     /// The unit directory, which is empty after every boot.
-    var files: [String: String] = [:]
+    var files: [String: String] = [:] { didSet { version += 1 } }
     /// The agent's start markers, which are kept in the same runtime directory.
     var taken: Set<String> = []
     private(set) var units: [String: Unit] = [:]
     /// The hashes of the files that each unit was started from since the last boot.
     private(set) var executed: [String: Set<UInt64>] = [:]
+    /// Increases whenever a unit file or the state of a unit changes.
+    private(set) var version = 0
     private var changes = 0
     var onUnit: ((UnitState) -> Void)?
 
@@ -211,6 +213,7 @@ final class SimulatedSystemd {
         let fact = Reconciler.SystemdState(active: active, sub: sub)
         guard let old = units[name], old.fact != fact else { return }
         units[name]!.fact = fact
+        version += 1
         if !units[name]!.isRunning { units[name]!.running = nil }
         world.note("\(node.name): '\(name)' is \(active) (\(sub))")
         world.checker.changed(world, node, name, old)
@@ -233,8 +236,8 @@ struct UnitBehavior {
     var start: Instant.Span
 
     init(_ text: String) {
-        let command = text.split(separator: "\n").dropFirst().first ?? ""
-        let program = command.drop { $0 != "/" }.dropFirst("/bin/".count).prefix { $0 != " " }
+        let path = text.utf8.drop { $0 != UInt8(ascii: "/") }.dropFirst("/bin/".utf8.count)
+        let program = String(decoding: path.prefix { $0 != UInt8(ascii: " ") }, as: UTF8.self)
         isBroken = program.hasPrefix("broken")
         isInvalid = program == "broken-file"
         lacksDependency = program == "broken-dependency"

@@ -20,10 +20,12 @@ final class World {
     private(set) var faultInjector: ClusterFaultInjector!
     private(set) var volumes: SimulatedVolumes!
     let checker = InvariantChecker()
+    private var convergence = ConvergenceCache()
     /// Faults have ended, and what was broken is mended.
     private(set) var isHealed = false
     private var isOver = false
-    private var unitSpecs: [String: UnitSpec?] = [:]
+    private var unitSpecs: [UnitName: [(text: String, unitSpec: UnitSpec?)]] = [:]
+    private var unitNames: [String: UnitName] = [:]
 
     init(_ options: ClusterSimulation.Options) {
         let seed = options.seed
@@ -89,12 +91,21 @@ final class World {
 
     /// What a text asks of the cluster; nil when it is wrong.
     func unitSpec(_ text: String, of name: UnitName) -> UnitSpec? {
-        let key = "\(name) \(text)"
-        if let known = unitSpecs[key] { return known }
+        if let known = unitSpecs[name], let index = known.lastIndex(where: { $0.text == text }) {
+            return known[index].unitSpec
+        }
         var faults: [UnitFault] = []
         let unitSpec = UnitSpec(UnitFile(text), of: name, &faults)
-        unitSpecs[key] = .some(faults.isEmpty ? unitSpec : nil)
+        unitSpecs[name, default: []].append((text, faults.isEmpty ? unitSpec : nil))
         return faults.isEmpty ? unitSpec : nil
+    }
+
+    /// Parses each name once, since the checks need the same names again and again.
+    func unitName(_ text: String) -> UnitName {
+        if let known = unitNames[text] { return known }
+        let name = try! UnitName(text)
+        unitNames[text] = name
+        return name
     }
 
     // MARK: The end
@@ -110,7 +121,7 @@ final class World {
     /// Looks each second whether all is as it should be, and stays so.
     private func watch(since start: Moment, calm: Moment, seen: Int) {
         after(.seconds(1)) { [unowned self] in
-            let trouble = checker.divergence(self)
+            let trouble = convergence.divergence(self)
             let isCalm = trouble == nil && checker.isQuiet(self, since: seen)
             let calm = isCalm ? calm : now
             if now.since(calm) >= Limits.rest {

@@ -1,0 +1,12 @@
+/// The result of `InvariantChecker.divergence`, which is computed again only after a change of its
+/// inputs: the store, and the units and unit files of each machine.
+struct ConvergenceCache {
+    private var versions: [Int] = []
+    private var result: String?
+
+    mutating func divergence(_ world: World) -> String? {
+        let current = [world.store.changes.count] + world.nodes.map(\.systemd.version)
+        if current != versions { (versions, result) = (current, world.checker.divergence(world)) }
+        return result
+    }
+}
