@@ -63,6 +63,8 @@ package struct Reconciler: Equatable, Sendable {
         var isRunning: Bool { active != "inactive" && active != "failed" }
         /// Whether a start job has run, if there was one. A restart passes through the other states.
         var hasBegun: Bool { active != "inactive" && active != "deactivating" }
+        /// Whether it is starting or up.
+        var hasProcess: Bool { isRunning && hasBegun }
         package var isUp: Bool { active == "active" || active == "reloading" }
         package var isFailing: Bool { active == "failed" || sub == "auto-restart" }
     }
@@ -98,8 +100,8 @@ package struct Reconciler: Equatable, Sendable {
         case remove(String)
         /// Run daemon-reload; completed by `reloaded` or `reloadFailed`.
         case reload
-        /// These three are completed by `answered`, `startUnconfirmed` or `stopFailed`. The result
-        /// of an accepted start or restart is passed to `jobFinished`.
+        /// These three are completed by `answered`, `startRefused`, `startUnconfirmed` or
+        /// `stopFailed`. The result of an accepted start or restart is passed to `jobFinished`.
         case start(String)
         case stop(String)
         case restart(String)
@@ -183,6 +185,8 @@ package struct Reconciler: Equatable, Sendable {
         var isStartUnsaved = false
         /// A start or restart was requested, and systemd has neither begun nor finished it.
         var awaitsJob = false
+        /// That request repeats an earlier one, whose job may still be queued.
+        var isStartRepeated = false
         /// A unit with which systemd stops this one is active again.
         var isDependencyBack = false
 
@@ -202,9 +206,8 @@ package struct Reconciler: Equatable, Sendable {
             awaitsJob = false
             isTurning = false
             isReturning = false
-            isStartUnsaved = true
             desired?.isStarted = false
-            startRequest = state.isRunning ? .known : .doubtful
+            startRequest = state.hasProcess ? .known : .doubtful
             failed(at: now)
         }
 
@@ -395,10 +398,10 @@ package struct Reconciler: Equatable, Sendable {
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
             }
-            if state.isRunning, state.hasBegun { entry.mayHaveStartJob = false }
+            if state.hasProcess { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
             entry.state = state
-            if entry.startRequest == .doubtful, state.isRunning, state.hasBegun {
+            if entry.startRequest == .doubtful, state.hasProcess {
                 entry.desired?.isStarted = true
                 entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
                 entry.trouble = ""
@@ -537,8 +540,18 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { entry in
             entry.isBusy = false
             guard entry.awaitsJob, entry.desired?.target == .running else { return }
+            // The saved request stays, so that the next agent process accepts a job that runs late.
+            if entry.state.hasProcess { entry.isStartUnsaved = true }
             entry.startFailed(reason, at: now)
         }
+    }
+
+    /// The unit was found, but its start or restart was not queued. The job of an earlier request
+    /// may still run.
+    package mutating func startRefused(_ name: String, _ reason: String, at now: Instant) {
+        guard entries[name]?.isStartRepeated == true, entries[name]?.desired?.target == .running
+        else { return answered(name, reason, at: now) }
+        startUnconfirmed(name, reason, at: now)
     }
 
     /// The start was not requested, because the unit's claim may have expired in the meantime.
@@ -565,6 +578,7 @@ package struct Reconciler: Equatable, Sendable {
             guard let failure, entry.desired?.target == .running, entry.desired?.isStarted == true
             else { return entry.awaitsJob ? entry.began() : () }
             if didNotRun {
+                entry.isStartUnsaved = true
                 entry.startFailed(failure, at: now)
             } else if entry.state.active == "failed" {
                 // The change of state has already counted as a failed attempt.
@@ -736,6 +750,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.desired?.isStarted = true
             return take(name, &entry, false, &actions)
         }
+        entry.isStartRepeated = entry.startRequest == .doubtful
         if entry.desired?.isStarted == false || !entry.state.isRunning {
             entry.desired?.isStarted = true
             // One that runs already would else be taken for begun anew, should we end now.

@@ -108,7 +108,7 @@ extension Agent {
     mutating func failStart(_ unit: String, _ reason: String, at now: Instant) {
         jobs.pending[unit] = nil
         effects.log(.warning, "'\(unit)': \(reason)")
-        reconciler.answered(unit, reason, at: now)
+        reconciler.startRefused(unit, reason, at: now)
         planSoon()
     }
 
@@ -144,6 +144,8 @@ extension Agent {
             reconciler.stopFailed(job.unit, reason, isFinal: failure.kind == .rejected, at: now)
         } else if failure.kind == .unconfirmed {
             reconciler.startUnconfirmed(job.unit, reason, at: now)
+        } else if failure.kind == .rejected {
+            reconciler.startRefused(job.unit, reason, at: now)
         } else {
             reconciler.answered(job.unit, reason, at: now)
         }
