@@ -1,3 +1,4 @@
+import Base
 import Placement
 import Scheduling
 import Testing
@@ -30,5 +31,49 @@ private let unit = "a.service"
         harness.restart()
         harness.wait(60)
         #expect(harness.takeJobs() == ["start a.service"] && harness.report(unit)?.condition == .up)
+    }
+
+    /// The agent dies before it has saved the restart, which waits for a stop that hangs.
+    @Test func aRemovalCancelsTheRestartOfThePreviousAgent() {
+        var harness = AgentHarness()
+        harness.assign(unit)
+        harness.run(unit)
+        harness.states[unit] = .init(active: "deactivating", sub: "stop-sigterm")
+        harness.restart()
+        harness.assign(unit, "", .gone)
+        _ = harness.takeJobs()
+        harness.set(unit, "failed")
+        #expect(harness.takeJobs() == ["stop a.service"] && !harness.files.isEmpty)
+        harness.queue(unit)
+        #expect(harness.files.isEmpty)
+    }
+
+    @Test func aRemovalCancelsTheRestartAfterARefusedStop() {
+        var harness = AgentHarness()
+        harness.assign(unit)
+        harness.run(unit)
+        harness.assign(unit, "[Service]\nNice=1")
+        harness.queue(unit)
+        harness.assign(unit, "", .gone)
+        harness.wait(5)
+        harness.fail(unit, .rejected)
+        #expect(harness.takeJobs() == ["start a.service", "restart a.service", "stop a.service"])
+        harness.set(unit, "deactivating", "inactive")
+        #expect(harness.takeJobs() == ["stop a.service"] && !harness.files.isEmpty)
+    }
+
+    @Test(arguments: [true, false])
+    func theOldProcessDoesNotPassForARestart(isConnectionLost: Bool) {
+        var harness = AgentHarness()
+        harness.assign(unit)
+        harness.queue(unit)
+        harness.set(unit, "activating")
+        harness.assign(unit, "[Service]\nNice=1")
+        #expect(harness.takeJobs() == ["start a.service", "restart a.service"])
+        harness.set(unit, "active")
+        #expect(harness.report(unit)?.hash != Hash64.of(Array("[Service]\nNice=1".utf8)))
+        isConnectionLost ? harness.send(.bus(.lost("closed"))) : harness.fail(unit, .unconfirmed)
+        harness.wait(1)
+        #expect(harness.takeJobs() == ["restart a.service"])
     }
 }

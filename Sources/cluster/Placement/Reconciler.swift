@@ -297,7 +297,9 @@ package struct Reconciler: Equatable, Sendable {
                 $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
             }
             $0.wasTransient = wasTransient
-            $0.mayHaveStartJob = desired.isStarted && !wasTaken
+            // A job for the previous unit file may still wait when a new one is installed.
+            let mayBeRequested = desired.isStarted || (installed != nil && desired.target != .held)
+            $0.mayHaveStartJob = mayBeRequested && !wasTaken
             $0.isUnread = installed != nil && !desired.isStarted
         }
         dependents.set(name, text: desired.text)
@@ -393,12 +395,15 @@ package struct Reconciler: Equatable, Sendable {
             if !state.isRunning || state.active == "deactivating" {
                 entry.isStartedBySystemd = false
             }
-            if state.hasBegun {
+            // Until systemd has accepted a restart, it reports on the old process.
+            let isOldProcess =
+                entry.isBusy && entry.isReturning && entry.state.hasProcess && state.hasProcess
+            if state.hasBegun, !isOldProcess {
                 entry.isDependencyBack = false
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
             }
-            if state.hasProcess { entry.mayHaveStartJob = false }
+            if state.hasProcess, !isOldProcess { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
             entry.state = state
             if entry.startRequest == .doubtful, state.hasProcess {
@@ -406,7 +411,7 @@ package struct Reconciler: Equatable, Sendable {
                 entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
                 entry.trouble = ""
             }
-            let beginsAgain = entry.isReturning && state.active == "inactive"
+            let beginsAgain = entry.isReturning && (state.active == "inactive" || isOldProcess)
             if !beginsAgain, state.active != "deactivating" { entry.isReturning = false }
             entry.isTurning = beginsAgain
             entry.moving =
@@ -473,13 +478,15 @@ package struct Reconciler: Equatable, Sendable {
         mustReload = mustReload || isReloading
         isReloading = false
         for name in names {
-            // A stop that was to cancel a start job may have been lost.
-            if entries[name]!.isBusy { entries[name]!.mayHaveStartJob = true }
+            let state = states[name] ?? .none
+            // A stop that was to cancel a start job may have been lost, and a unit that is stopping
+            // may be in the first half of a restart.
+            if entries[name]!.isBusy || state.active == "deactivating" {
+                entries[name]!.mayHaveStartJob = true
+            }
+            update(name, to: state, at: now)
             entries[name]!.isBusy = false
             entries[name]!.isTurning = false
-        }
-        for name in names {
-            update(name, to: states[name] ?? .none, at: now)
             entries[name]!.awaitsJob = false
             entries[name]!.isReturning = false
             entries[name]!.resume()
@@ -596,7 +603,7 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { entry in
             entry.isBusy = false
             entry.isTurning = true
-            entry.mayHaveStartJob = !isFinal
+            entry.mayHaveStartJob = !isFinal || entry.state.isRunning
             entry.moving = now + Limits.moving
             if entry.desired?.target != .running { entry.trouble = reason }
         }
