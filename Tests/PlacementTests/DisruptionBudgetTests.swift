@@ -57,6 +57,25 @@ import UnitFiles
         #expect(!decisions.contains { if case .release = $0 { true } else { false } })
     }
 
+    @Test func instancesThatWaitedPastTheDeadlineStillRestartInTurn() throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        try harness.want("large", "v1", "Memory=8G")
+        try harness.settle()
+        harness.isSlow = true
+        try harness.want("w@.service", "v1", "Count=3")
+        try harness.turn()
+        try harness.want("w@.service", "v2", "Count=3\nMemory=1G")
+        try harness.turn()
+        for number in 1...3 { try harness.arrive("w@\(number)", on: "m1") }
+        try harness.wait(1_000)
+        try harness.wait(1_000)
+        harness.starts = []
+        try harness.set("large", nil)
+        for _ in 0..<3 { try harness.turn() }
+        #expect(harness.starts == ["w@1 v2"])
+    }
+
     @Test func whoIsNotToRunLeavesAtOnce() throws {
         var harness = PlacementHarness()
         harness.machine("m1")

@@ -19,8 +19,9 @@ extension Placement {
     }
 
     /// Counts the deadline from the moment that the instance goes down. It was recorded earlier if it
-    /// had to wait for the budget.
+    /// had to wait, but that record ends at its deadline, or when its machine is lost for a while.
     mutating func restartDeadline(of job: Int) {
+        recordDisruption(of: job)
         guard let family = jobs[job].family.map({ Int($0) }),
             let index = families[family].disruptions.lastIndex(where: { $0.job == job })
         else { return }
