@@ -101,12 +101,13 @@ extension Placement {
     }
 
     private mutating func compare(_ job: Int) {
-        guard let kind = jobs[job].kind else { return }
         let marks = rules.matching(jobs[job].name)
-        guard marks != kinds[kind].need.marks else { return }
+        // A unit that was deleted before this leader began has no kind, but its assignments do.
         for assignment in jobs[job].assignments {
-            if let old = assignment.kind { weigh(job, assignment, as: self.kind(like: old, marks)) }
+            guard let old = assignment.kind, kinds[old].need.marks != marks else { continue }
+            weigh(job, assignment, as: self.kind(like: old, marks))
         }
+        guard let kind = jobs[job].kind, marks != kinds[kind].need.marks else { return }
         turn(job, into: self.kind(like: kind, marks))
         touch(job)
     }

@@ -84,6 +84,8 @@ package struct Controller: Equatable, Sendable {
     var desiredStates: [String: DesiredState] = [:]
     /// By which text a unit runs on a machine ("MACHINE/UNIT"), where that is not what is wanted now.
     var strays: [String: Edition] = [:]
+    /// The assignments that the first plan finds loaded or being removed, by the same keys.
+    private var idle: [String: IdleAssignment] = [:]
     /// What stays as it is until its turn comes.
     var holdings: [String: Edition] = [:]
     var rollouts: [String: ActiveRollout] = [:]
@@ -104,6 +106,11 @@ package struct Controller: Equatable, Sendable {
     private var machines: [String: Machine] = [:]
     /// When what is left on a machine is stopped.
     private var deadlines: [Deadline] = []
+
+    private struct IdleAssignment: Equatable {
+        var edition: Edition
+        var isRemoved: Bool
+    }
 
     private struct Deadline: Equatable {
         var machine: String
@@ -146,6 +153,7 @@ package struct Controller: Equatable, Sendable {
         _ unit: UnitName, on machine: String, _ edition: Edition?, _ target: Placement.Target?
     ) {
         let key = "\(machine)/\(unit)"
+        if !hasPlanned { idle[key] = target == .running ? nil : edition.map { .init(edition: $0, isRemoved: target == nil) } }
         guard let edition else {
             strays[key] = nil
             return placement.set(unit, on: machine, nil)
@@ -315,7 +323,15 @@ package struct Controller: Equatable, Sendable {
 
     /// What runs by a text that nobody wants any more takes room by that text until it has gone.
     private mutating func weighStrays() {
-        for (key, edition) in strays.sorted(by: { $0.key < $1.key }) {
+        var editions = strays
+        for (key, one) in exchange(&idle, with: [:]).sorted(by: { $0.key < $1.key }) {
+            let desired = desiredState(of: String(key.drop { $0 != "/" }.dropFirst()))
+            // A removal has no unit file, but the unit's name can still conflict with others.
+            if one.isRemoved ? desired == nil : desired?.edition != one.edition {
+                editions[key] = one.edition
+            }
+        }
+        for (key, edition) in editions.sorted(by: { $0.key < $1.key }) {
             let parts = key.split(separator: "/", maxSplits: 1)
             guard let unit = try? UnitName(String(parts[1])) else { continue }
             var faults: [UnitFault] = []

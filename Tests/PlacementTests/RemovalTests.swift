@@ -1,0 +1,23 @@
+import Base
+import Placement
+import Testing
+import UnitFiles
+
+/// A unit occupies its machine until the machine confirms the removal, and no longer.
+@Suite struct RemovalTests {
+    @Test(arguments: [Placement.Target.running, .held, nil], [true, false])
+    func aNewLeaderKeepsConflictsAwayFromADeletedUnit(
+        target: Placement.Target?, isFirstPlan: Bool
+    ) throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        let old = try UnitName("old")
+        let text = target == nil ? "" : ControllerHarness.text("v1", "")
+        harness.controller.set(old, on: "m1", .init(text, restarts: 0), target)
+        if !isFirstPlan { _ = try harness.begun() }
+        try harness.want("new", "v1", "Conflicts=ol*")
+        #expect(try harness.begun() == [])
+        harness.controller.set(old, on: "m1", nil, nil)
+        #expect(try harness.begun() == ["new.service"])
+    }
+}
