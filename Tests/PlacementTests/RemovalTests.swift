@@ -20,4 +20,16 @@ import UnitFiles
         harness.controller.set(old, on: "m1", nil, nil)
         #expect(try harness.begun() == ["new.service"])
     }
+
+    @Test func aConfirmedRemovalOutdatesTheReport() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        try harness.want("a", "Replaces=b.service")
+        try harness.settle()
+        try harness.drop("a")
+        try harness.want("b")
+        #expect(harness.placement.plan(at: harness.now).contains(.release("a.service", from: "m1")))
+        harness.placement.set(try UnitName("a"), on: "m1", nil)
+        #expect(harness.placement.plan(at: harness.now).contains(.assign("b.service", to: "m1")))
+    }
 }

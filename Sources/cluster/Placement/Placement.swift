@@ -295,7 +295,12 @@ package struct Placement: Equatable, Sendable {
 
     /// An assignment as the store has it; nil when there is none.
     package mutating func set(_ unit: UnitName, on machine: String, _ assigned: Assigned?) {
-        change(unit, machine) { $0.assigned = assigned }
+        change(unit, machine) {
+            // A machine deletes its report before it confirms a removal, but another watch brings
+            // that deletion. Until then the report would pass for a unit without an assignment.
+            if assigned == nil, $0.assigned != nil, $0.assigned?.target == nil { $0.reported = nil }
+            $0.assigned = assigned
+        }
     }
 
     /// What one needs that runs there already, by a text that is not the one that is wanted.

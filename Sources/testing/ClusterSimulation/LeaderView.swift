@@ -66,9 +66,11 @@ struct LeaderView {
         }
     }
 
-    /// A unit that is being removed keeps its unit file until it is gone.
+    /// A unit that is being removed keeps its unit file until it is gone. Its report is deleted
+    /// before its assignment, whichever deletion arrives first.
     private mutating func set(_ unit: String, on machine: String, _ new: Assignment?) {
         var new = new
+        if new == nil, assignments[unit]?[machine]?.target == .gone { reports[unit]?[machine] = nil }
         if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
         assignments[unit, default: [:]][machine] = new
         updateResidents(unit, on: machine)
