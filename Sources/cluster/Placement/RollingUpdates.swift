@@ -54,7 +54,9 @@ extension Controller {
         // They may run there still, and come back all at once.
         var unseen: [String] = []
         var begun: [String] = []
-        var previous: [Edition] = []
+        var hasPrevious = false
+        // A file that has only failed so far is none to return to.
+        var proven: [Edition] = []
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
@@ -68,10 +70,14 @@ extension Controller {
                     begun.append(label)
                     // It has that until it is assigned the new one.
                     strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
-                    if let its, its != desired.edition { previous.append(its) }
+                    if its != nil, its != desired.edition { hasPrevious = true }
+                    if let its, its != desired.edition, assignment.hasEnded(by: its) {
+                        proven.append(its)
+                    }
                     continue
                 }
-                previous.append(its)
+                hasPrevious = true
+                proven.append(its)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
                 guard !unitSpec.isGlobal else { continue }
@@ -80,10 +86,10 @@ extension Controller {
                 keep(member, its, spec)
             }
         }
-        guard !previous.isEmpty || isUnfinished(id, desired) else {
+        guard hasPrevious || isUnfinished(id, desired) else {
             return place(name, Controller.desiredState(unitSpec, desired.edition, .running))
         }
-        let good = lastGoodText(of: id, before: desired.edition, running: previous, replaced: old)
+        let good = lastGoodText(of: id, before: desired.edition, running: proven, replaced: old)
         begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
     }
 
@@ -327,6 +333,10 @@ extension Rollout {
 
 extension Placement.AssignmentStatus {
     var isRunning: Bool { condition == .up || condition == .unwell }
+
+    func hasEnded(by edition: Controller.Edition) -> Bool {
+        condition == .ended && version == edition.version
+    }
 
     /// Who runs by another text than it was told to is about to end.
     func isSteady(by edition: Controller.Edition) -> Bool {

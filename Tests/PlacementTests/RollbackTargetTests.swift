@@ -1,0 +1,17 @@
+import Placement
+import Testing
+
+@Suite struct RollbackTargetTests {
+    @Test func anUpdateIsNotRolledBackToAFileThatNeverRan() throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        harness.isSlow = true
+        try harness.want("w@.service", "v1", "Count=2")
+        try harness.turn()
+        try harness.want("w@.service", "v2", "Count=2\nUpdate=revert=yes deadline=10s")
+        try harness.turn()
+        try harness.arrive("w@1", on: "m1")
+        try harness.wait(60)
+        #expect(harness.versions == "v2 v2" && harness.rollouts["w@.service"]?.phase == .stopped)
+    }
+}
