@@ -112,6 +112,26 @@ struct InvariantChecker {
             }
     }
 
+    /// Whether the desired unit file could start on the machine. A cordon or a label does not keep
+    /// it from a machine where the unit is assigned, but a lack of room for a new file does.
+    private func fits(
+        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, on place: String,
+        _ view: LeaderView, _ world: World
+    ) -> Bool {
+        let unit = name.description
+        guard view.places(unit).contains(place) else {
+            return view.obstacle(name, unitSpec, on: place, world) == nil
+                && view.withGlobalUnitsUpdated(world).obstacle(name, unitSpec, on: place, world)
+                    == nil
+        }
+        guard view.assignment(unit, on: place)?.text != desired.text,
+            view.pendingReason(unit) != nil, let machine = view.machine(place)
+        else { return true }
+        return [view, view.withGlobalUnitsUpdated(world)].allSatisfy {
+            $0.shortage(name, unitSpec, on: machine, world) == nil
+        }
+    }
+
     private func divergence(
         _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, _ view: LeaderView,
         _ world: World
@@ -161,9 +181,8 @@ struct InvariantChecker {
         let free = world.nodes.first {
             !UnitBehavior(desired.text).alwaysFails($0.name)
                 && view.condition(unit, on: $0.name) != .hopeless
+                && fits(name, desired, unitSpec, on: $0.name, view, world)
                 && !view.isReplaced(name, unitSpec, on: $0.name, world)
-                && (places.contains($0.name)
-                    || view.obstacle(name, unitSpec, on: $0.name, world) == nil)
         }
         return free.map {
             "'\(unit)' is not running, assigned to \(places), "
