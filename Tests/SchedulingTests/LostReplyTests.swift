@@ -1,5 +1,6 @@
 import Base
 import Placement
+import Records
 import Scheduling
 import Testing
 import Wire

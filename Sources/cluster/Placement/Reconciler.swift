@@ -484,9 +484,10 @@ package struct Reconciler: Equatable, Sendable {
             if entries[name]!.isBusy || state.active == "deactivating" {
                 entries[name]!.mayHaveStartJob = true
             }
-            update(name, to: state, at: now)
-            entries[name]!.isBusy = false
             entries[name]!.isTurning = false
+            update(name, to: state, at: now)
+            if state.isRunning { entries[name]!.isTurning = false }
+            entries[name]!.isBusy = false
             entries[name]!.awaitsJob = false
             entries[name]!.isReturning = false
             entries[name]!.resume()
