@@ -112,12 +112,11 @@ extension LeaderView {
         }
         return isReplaced
             || claimants(of: machine).contains { other in
-                // During a rolling update, the preempting unit may still have its previous unit
-                // file.
-                let texts = [
-                    desiredState(of: other, surplus: .max)?.text,
-                    rollouts.value(ofUnit: other.description)?.before,
-                ]
+                // During a rolling update, the preempting unit may still have an earlier unit file.
+                var texts = [desiredState(of: other, surplus: .max)?.text]
+                if rollouts.value(ofUnit: other.description) != nil {
+                    texts += Array(assignedTexts[other.description] ?? [])
+                }
                 return texts.contains { text in
                     text.flatMap { world.unitSpec($0, of: other) }?.priority ?? 0
                         > unitSpec.priority

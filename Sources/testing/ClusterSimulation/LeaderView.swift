@@ -21,6 +21,8 @@ struct LeaderView {
     private(set) var reboots: [String: RebootRecord] = [:]
     /// Keyed by unit, then by machine.
     private var assignments: [String: [String: Assignment]] = [:]
+    /// By unit, the files that it has been assigned.
+    private(set) var assignedTexts: [String: Set<String>] = [:]
     private var reports: [String: [String: UnitReport]] = [:]
     private var pendingReasons: [String: Verdict] = [:]
     private(set) var volumes: [[UInt8]: VolumeRecord] = [:]
@@ -73,6 +75,7 @@ struct LeaderView {
         if new == nil, assignments[unit]?[machine]?.target == .gone { reports[unit]?[machine] = nil }
         if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
         assignments[unit, default: [:]][machine] = new
+        if let new, new.target == .running { assignedTexts[unit, default: []].insert(new.text) }
         updateResidents(unit, on: machine)
     }
 
