@@ -283,6 +283,19 @@ extension ControllerHarness {
         #expect(cluster.places("db") == ["m1"] && cluster.bindings.map(\.machineID) == ["second"])
     }
 
+    /// The machine ignores an assignment that names its earlier ID, so each must be written again.
+    @Test func allUnitsOfAnAbandonedVolumeStartOnTheMachineThatWasInstalledAgain() throws {
+        var cluster = ControllerHarness()
+        try cluster.change("m1") { $0.id = "first" }
+        try cluster.start("a")
+        try cluster.start("b")
+        try cluster.abandon(on: "m1")
+        cluster.starts = []
+        try cluster.change("m1") { $0.id = "second" }
+        #expect(cluster.starts.sorted() == ["a v1", "b v1"])
+        #expect(cluster.bindings.map(\.machineID) == ["second", "second"])
+    }
+
     @Test func aUnitThatAnEarlierReleaseMovedReturnsToItsData() throws {
         var cluster = ControllerHarness.three()
         try cluster.inherit("db", on: "m2")
