@@ -38,4 +38,26 @@ import Testing
         try harness.wait(60)
         #expect(harness.work.contains { $0.key == "m3/large.service" })
     }
+
+    @Test(arguments: [("Conflicts=a*", ""), ("Ports=80", "Ports=80")], [true, false])
+    func theEarlierFileOfAGlobalUnitKeepsOthersAway(
+        options: (old: String, other: String), changesLeader: Bool
+    ) throws {
+        var harness = ControllerHarness()
+        harness.add("m1", "m2")
+        try harness.want("g", "v1", "Global=yes\n" + options.old)
+        try harness.settle()
+        try harness.want("g", "v2", "Global=yes\nUpdate=canary=1")
+        try harness.settle()
+        #expect(harness.versions == "v2 v1")
+        if changesLeader { try harness.changeLeader() }
+
+        try harness.want("a", "v1", "MachineID=m2\n" + options.other)
+        try harness.settle()
+        #expect(!harness.work.contains { $0.key == "m2/a.service" })
+
+        try harness.want("g", "v2", "Global=yes\nUpdate=canary=1", approved: true)
+        try harness.wait(60)
+        #expect(harness.work.contains { $0.key == "m2/a.service" })
+    }
 }

@@ -83,7 +83,7 @@ extension Placement {
 
     /// Units that were there before a pattern are compared with it: at once where its beginning says which
     /// those are, else in the next plan.
-    private mutating func introduce(_ patterns: [Glob]) {
+    mutating func introduce(_ patterns: [Glob]) {
         for pattern in patterns where !rules.has(pattern) {
             _ = rules.number(of: pattern)
             if let few = namesakes(pattern) {
@@ -115,8 +115,10 @@ extension Placement {
     private mutating func kind(like kind: Int32, _ marks: [Int32]) -> Int32 {
         var need = kinds[kind].need
         need.marks = marks
-        return kinds.number(need) ?? kinds.add(self.kind(need))
+        return self.kind(for: need)
     }
+
+    mutating func kind(for need: Need) -> Int32 { kinds.number(need) ?? kinds.add(kind(need)) }
 
     /// Those that a pattern may match; nil: it may be any.
     private mutating func namesakes(_ pattern: Glob) -> [Int]? {
@@ -206,7 +208,7 @@ extension Placement {
         if !assignment.usesCapacity {
             assignment.kind = nil
         } else if assignment.kind == nil || isCurrent {
-            assignment.kind = jobs[job].kind
+            assignment.kind = kind(of: job, on: host)
         }
         if assignment.assigned == nil, assignment.condition == nil {
             jobs[job].assignments.remove(host)
@@ -226,6 +228,7 @@ extension Placement {
         machines.hosts[host].jobs.swapAt(place, last)
         machines.hosts[host].jobs.removeLast()
         jobs[job].last = Int32(host)
+        if !heldBack.isEmpty { heldBack[HeldBackKey(job: job, host: host)] = nil }
         free(host)
         if jobs[job].hasExtras, extras[job]?.mustLeave == host { stay(job) }
         if let claim = machines.hosts[host].claim { touch(Int(claim)) }

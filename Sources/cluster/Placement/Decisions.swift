@@ -413,6 +413,7 @@ extension Placement {
         guard assignment.assigned != assigned else { return }
         recordVolumes(of: job, on: host, &decisions)
         let isNew = !assignment.isAssigned
+        if isNew, !heldBack.isEmpty { heldBack[HeldBackKey(job: job, host: host)] = nil }
         if isSettled(assignment) { restartDeadline(of: job) }
         assignment.assigned = assigned
         put(assignment, of: job)

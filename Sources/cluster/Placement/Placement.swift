@@ -116,6 +116,7 @@ package struct Placement: Equatable, Sendable {
     /// Places in `jobs` that nobody has any more.
     var vacant: [Int32] = []
     var extras: [Int: UnitExtras] = [:]
+    var heldBack: [HeldBackKey: UnitSpec] = [:]
     var families: [Family] = []
     var familyPlaces: [String: Int32] = [:]
     var kinds = Kinds()

@@ -80,10 +80,13 @@ extension Controller {
                 proven.append(its)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
-                guard !unitSpec.isGlobal else { continue }
                 let spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
                 specs[its.hash] = spec
-                keep(member, its, spec)
+                if unitSpec.isGlobal {
+                    placement.set(heldBack: spec, of: member, on: assignment.machine)
+                } else {
+                    keep(member, its, spec)
+                }
             }
         }
         guard hasPrevious || isUnfinished(id, desired) else {
@@ -258,6 +261,7 @@ extension Controller {
     ) {
         guard !active.unitSpec.isGlobal else {
             strays["\(label)/\(active.name)"] = nil
+            placement.set(heldBack: nil, of: active.name, on: label)
             take(active.name, on: label, active.edition)
             return decisions.append(
                 .assign(active.name.description, to: label, active.edition, .running))
@@ -273,7 +277,12 @@ extension Controller {
     mutating func endRollout(_ id: String) {
         guard let active = rollouts.removeValue(forKey: id) else { return }
         rolloutNames.removeAll { $0 == id }
-        guard !active.unitSpec.isGlobal else { return }
+        guard !active.unitSpec.isGlobal else {
+            for status in placement.statuses(of: active.name) {
+                placement.set(heldBack: nil, of: active.name, on: status.machine)
+            }
+            return
+        }
         for member in members(of: active.name, active.unitSpec.count) {
             guard holdings.removeValue(forKey: member.description) != nil else { continue }
             if member != active.name { place(member, nil) }

@@ -1,0 +1,36 @@
+internal import UnitFiles
+
+/// The earlier unit files that a global unit keeps on machines where its update has not arrived.
+///
+/// Placement treats the new file as assigned everywhere, which reserves its room. The ports and
+/// conflicts of the earlier file must count as well, for as long as it is in use.
+extension Placement {
+    /// Nil: the machine has no earlier file any more.
+    mutating func set(heldBack unitSpec: UnitSpec?, of unit: UnitName, on machine: String) {
+        guard let job = places[unit.description].map({ Int($0) }),
+            let host = machines.known(machine)
+        else { return }
+        let file = unitSpec.flatMap { $0.ports.isEmpty && $0.conflicts.isEmpty ? nil : $0 }
+        let key = HeldBackKey(job: job, host: host)
+        guard heldBack[key] != file else { return }
+        heldBack[key] = file
+        introduce(file?.conflicts ?? [])
+        if let assignment = jobs[job].assignments[on: host] { put(assignment, of: job) }
+    }
+
+    /// The kind by which the desired unit file counts on the machine.
+    mutating func kind(of job: Int, on host: Int) -> Int32? {
+        guard !heldBack.isEmpty, let kind = jobs[job].kind,
+            let earlier = heldBack[HeldBackKey(job: job, host: host)]
+        else { return jobs[job].kind }
+        var need = kinds[kind].need
+        need.ports += earlier.ports.filter { !need.ports.contains($0) }
+        need.conflicts += earlier.conflicts.filter { !need.conflicts.contains($0) }
+        return self.kind(for: need)
+    }
+}
+
+struct HeldBackKey: Hashable, Sendable {
+    var job: Int
+    var host: Int
+}
