@@ -32,4 +32,16 @@ import UnitFiles
         harness.placement.set(try UnitName("a"), on: "m1", nil)
         #expect(harness.placement.plan(at: harness.now).contains(.assign("b.service", to: "m1")))
     }
+
+    /// Both files arrive between two plans.
+    @Test func aNewPatternMatchesAUnitThatIsLeavingWithAnEarlierFile() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        harness.machine("m2")
+        try harness.want("old", "MachineID=m1")
+        try harness.settle()
+        try harness.want("new", "MachineID=m1\nConflicts=ol*")
+        try harness.want("old", "MachineID=m2", revision: 2)
+        #expect(!harness.placement.plan(at: harness.now).contains(.assign("new.service", to: "m1")))
+    }
 }
