@@ -54,9 +54,7 @@ extension Controller {
         // They may run there still, and come back all at once.
         var unseen: [String] = []
         var begun: [String] = []
-        var hasPrevious = false
-        // A file that has only failed so far is none to return to.
-        var proven: [Edition] = []
+        var previous = PreviousFiles()
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
@@ -70,14 +68,10 @@ extension Controller {
                     begun.append(label)
                     // It has that until it is assigned the new one.
                     strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
-                    if its != nil, its != desired.edition { hasPrevious = true }
-                    if let its, its != desired.edition, assignment.hasEnded(by: its) {
-                        proven.append(its)
-                    }
+                    if let its, its != desired.edition { previous.add(its, assignment) }
                     continue
                 }
-                hasPrevious = true
-                proven.append(its)
+                previous.add(its, assignment)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
                 let spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
@@ -89,10 +83,11 @@ extension Controller {
                 }
             }
         }
-        guard hasPrevious || isUnfinished(id, desired) else {
+        guard !previous.isEmpty || isUnfinished(id, desired) else {
             return place(name, Controller.desiredState(unitSpec, desired.edition, .running))
         }
-        let good = lastGoodText(of: id, before: desired.edition, running: proven, replaced: old)
+        let good = lastGoodText(
+            of: id, before: desired.edition, running: previous.good, replaced: old)
         begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
     }
 
@@ -342,10 +337,6 @@ extension Rollout {
 
 extension Placement.AssignmentStatus {
     var isRunning: Bool { condition == .up || condition == .unwell }
-
-    func hasEnded(by edition: Controller.Edition) -> Bool {
-        condition == .ended && version == edition.version
-    }
 
     /// Who runs by another text than it was told to is about to end.
     func isSteady(by edition: Controller.Edition) -> Bool {
