@@ -156,6 +156,11 @@ struct InvariantChecker {
         }
         for node in running
         where node.systemd.units[unit]!.running != desired.text && !isHeldBack(name, view) {
+            // systemd refuses the file that a rollback has returned to, and the agent reports that.
+            let isRefused =
+                UnitBehavior(desired.text).isInvalid
+                && view.condition(unit, on: node.name) == .hopeless
+            if isRefused { continue }
             return "'\(unit)' has an old unit file on \(node.name)"
         }
         if unitSpec.isGlobal { return nil }
