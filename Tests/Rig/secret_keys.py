@@ -67,7 +67,13 @@ def test_the_timer_takes_a_backup_that_the_directory_opens():
     write("n1", "/run/systemd/system/martlet-backup.timer.d/soon.conf", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n")
     node("n1", "systemctl", "daemon-reload")
     node("n1", "systemctl", "restart", "martlet-backup.timer")
-    name = until("n1 has a backup", lambda: [row["name"] for row in backups() if row["kept_by"] == ["n1"]])[0]
+    name = until("n1 has a backup with data",
+                 lambda: [row["name"] for row in backups() if "n1" in row["kept_by"] and not row["empty"]])[0]
+    # The following tests start the unit themselves.
+    for member in MEMBERS:
+        node(member, "systemctl", "stop", "martlet-backup.timer")
+        until(f"the run on {member} has ended",
+              lambda: show(member, "martlet-backup.service", "ActiveState") == "inactive")
     assert "not verified" in operator("backup", "get", name, "--output", "/run/scheduled.backup").stdout
     done = operator("store", "restore", "/run/scheduled.backup", "--data-dir", "/var/tmp/restored", "--json",
                     "--config", f"{FOLDER}/config")
@@ -92,6 +98,7 @@ def test_members_check_a_directory_and_send_backups_there():
     assert run_backup_unit("n1") and backup_problems() == [] and node("n1", "ls", "/var/tmp/target").stdout
 
 
+@slow
 def test_the_unit_may_send_to_a_bucket():
     """Only n3 has the server, on its loopback."""
     write("n3", "/run/s3_stand_in.py", (ROOT / "Tests/Python/s3_stand_in.py").read_text()
