@@ -114,6 +114,7 @@ import Testing
         let pages = try ManPages.pages()
         let nouns = [
             "health", "status", "top", "events", "dashboard", "webhook", "cluster", "machine",
+            "backup",
             "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace", "store",
             "keys", "provision", "install", "cert",
             "token", "update", "update-server", "release",
