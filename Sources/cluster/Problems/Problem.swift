@@ -22,6 +22,7 @@ package struct Problem: Equatable, Sendable {
         case daemonFailed = "daemon-failed"
         case provisioningFailed = "provisioning-failed"
         case diskFilling = "disk-filling"
+        case storeUncompacted = "store-uncompacted"
         case clockWrong = "clock-wrong"
         case duplicateName = "duplicate-name"
         case duplicateAddress = "duplicate-address"
@@ -44,6 +45,10 @@ package struct Problem: Equatable, Sendable {
         case serviceBelowMinimum = "service-below-minimum"
         case serviceUnreachable = "service-unreachable"
         case serviceDegraded = "service-degraded"
+        case backupFailed = "backup-failed"
+        case backupDamaged = "backup-damaged"
+        case backupNotSent = "backup-not-sent"
+        case backupOverdue = "backup-overdue"
         case webhookFailing = "webhook-failing"
 
         fileprivate static let ranks = Dictionary(

@@ -13,15 +13,22 @@ final class JoinServer {
     var registrar: Registrar?
     private(set) var admitted = 0
     private(set) var refused = 0
+    private(set) var hasSeenWorker = false
     private let server: Server
+    private let recovery: RecoveryCalls
+    private let trust: TrustFollower
     private let keyring: Keyring
     private let token: JoinToken
     private let context: DaemonContext
     private var pending = 0
     private var logInterval = (start: Instant.zero, count: 0)
 
-    init(_ context: DaemonContext, _ settings: JoinSettings, _ keyring: Keyring) throws(JoinFailure)
-    {
+    init(
+        _ context: DaemonContext, _ settings: JoinSettings, _ keyring: Keyring,
+        _ recovery: RecoveryCalls, _ trust: TrustFollower
+    ) throws(JoinFailure) {
+        self.trust = trust
+        self.recovery = recovery
         self.context = context
         self.keyring = keyring
         token = settings.token
@@ -53,10 +60,10 @@ final class JoinServer {
     private func receive(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
         switch header.method {
         case .joinStatus:
-            let status = JoinStatusResponse(
-                machine: ThisMachine.name, joined: registrar != nil,
-                ca: keyring.context.authorities[0].pem)
+            if connection.certificate?.workerName != nil { hasSeenWorker = true }
             answer(connection, header, status)
+        case .recoveryStatus, .recover: recover(connection, header, body)
+        case .joinNewCa: acceptKey(connection, header, body)
         case .join:
             guard let request = try? JoinRequest(decoding: body) else {
                 return fail(connection, header, .badMessage, "the request is malformed")
@@ -68,6 +75,47 @@ final class JoinServer {
         }
     }
 
+    private var status: JoinStatusResponse {
+        let job = try? RecoveryFiles.load()
+        let record = recovery.announcement
+        let authorities = try? trust.trust()?.authorities
+        return JoinStatusResponse(
+            machine: ThisMachine.name, joined: registrar != nil && job?.isRunning != true,
+            ca: keyring.context.authorities[0].pem,
+            knowsCluster: MachineFiles.knowsCluster || (job?.phase ?? .failed) != .failed,
+            replacedClusters: record?.replacedClusters ?? [], recoveredAt: record?.time ?? 0,
+            authorities: authorities.flatMap { $0.newest.generation > 1 ? $0.encoded : nil } ?? [])
+    }
+
+    private func acceptKey(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
+        do throws(JoinFailure) {
+            try trust.accept(key: (try? JoinNewCaRequest(decoding: body))?.key ?? [])
+            answer(connection, header, JoinNewCaResponse())
+        } catch {
+            fail(connection, header, .notPermitted, error.description)
+        }
+    }
+
+    private func recover(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
+        guard connection.certificate?.commonName == Join.root else {
+            return fail(
+                connection, header, .notPermitted, "a recovery needs the certificate of 'root'")
+        }
+        guard header.method == .recover else {
+            return recovery.status { [weak self] in self?.answer(connection, header, $0) }
+        }
+        guard let request = try? RecoverRequest(decoding: body) else {
+            return fail(connection, header, .badMessage, "the request is malformed")
+        }
+        recovery.perform(request) { [weak self] failure in
+            switch failure {
+            case nil: self?.answer(connection, header, RecoverResponse())
+            case .refused(let why): self?.fail(connection, header, .notPermitted, why)
+            case .transient(let why): self?.fail(connection, header, .overloaded, why)
+            }
+        }
+    }
+
     private func admit(
         _ request: JoinRequest, from connection: Connection,
         then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void
@@ -76,9 +124,10 @@ final class JoinServer {
             address: Join.host(of: connection.peerName) ?? "",
             commonName: connection.certificate?.commonName,
             publicKey: connection.certificate?.publicKey?.pem)
-        let check = { [token] (record: TokenRecord?) throws(JoinFailure) -> Admission in
+        let check = { [token, trust] (record: TokenRecord?) throws(JoinFailure) -> Admission in
             try Admission(
-                request, from: caller, token: token, record: record, now: MachineFiles.now)
+                request, from: caller, token: token, record: record, trust: try trust.trust(),
+                now: MachineFiles.now)
         }
         guard let registrar else {
             return done(.failure(.transient("this member has not joined yet")))

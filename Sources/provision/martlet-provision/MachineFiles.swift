@@ -17,9 +17,11 @@ enum MachineFiles {
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     private static let storeConfigs = "/etc/martlet/store"
-    private static let storeData = "/var/lib/martlet/store"
+    private static let knownMember = "/var/lib/martlet/provision/known-member"
 
     static func storeConfig(of machine: String) -> String { "\(storeConfigs)/\(machine).conf" }
+
+    static func storeData(of machine: String) -> String { "/var/lib/martlet/store/\(machine)" }
 
     /// Seconds since 1970.
     static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
@@ -35,12 +37,19 @@ enum MachineFiles {
             $0.hasSuffix(".conf")
         }
         state.hasForeignStoreConfig = configs > (state.store == nil ? 0 : 1)
-        state.hasStoreData =
-            (try? SmallFile.names(in: "\(storeData)/\(state.name)"))?.isEmpty == false
+        state.hasStoreData = hasStoreData(of: state.name)
+        state.knownMember = try text(knownMember)
+        state.recovery = try RecoveryFiles.load()
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
         return state
     }
+
+    static func hasStoreData(of machine: String) -> Bool {
+        (try? SmallFile.names(in: storeData(of: machine)))?.isEmpty == false
+    }
+
+    static var knowsCluster: Bool { FileStamp(of: knownMember) != nil }
 
     /// Nil before the machine has joined.
     static func storeEndpoints() throws(JoinFailure) -> [Address]? {
@@ -66,12 +75,19 @@ enum MachineFiles {
         return try? Certificate.all(pem: pem.span).first
     }
 
+    /// The CAs that the machine trusts: two during a rotation.
+    static func authorities() throws(JoinFailure) -> [Certificate] {
+        guard let pem = try read(ca) else { return [] }
+        return (try? Certificate.all(pem: pem.span)) ?? []
+    }
+
     static func issuer() throws(JoinFailure) -> Issuer {
-        guard let certificate = try certificate(at: ca), let pem = try read(caKey) else {
+        let authorities = try authorities()
+        guard !authorities.isEmpty, let pem = try read(caKey) else {
             throw .refused("a member needs '\(ca)' and '\(caKey)'")
         }
         do {
-            return try Issuer(certificate: certificate, key: try PrivateKey(pem: pem.span))
+            return try Issuer(among: authorities, key: try PrivateKey(pem: pem.span))
         } catch {
             throw .refused("cannot use '\(caKey)': \(error)")
         }
@@ -93,13 +109,14 @@ enum MachineFiles {
 
     /// TLS with the machine's certificate. As a server it also accepts clients without one.
     static func context() throws(JoinFailure) -> TLSContext {
-        guard let authority = try certificate(at: ca), let own = try certificate(at: certificate)
+        let (authorities, denied) = (try authorities(), try TrustFiles.denied())
+        guard !authorities.isEmpty, let own = try certificate(at: certificate)
         else { throw .transient("this machine has no certificate yet") }
         let key = try privateKey()
         do {
             return try TLSContext(
-                certifiedKey: try CertifiedKey(chain: [own], key: key), authorities: [authority],
-                requiresClientCertificate: false)
+                certifiedKey: try CertifiedKey(chain: [own], key: key), authorities: authorities,
+                denied: denied, requiresClientCertificate: false)
         } catch {
             throw .refused("cannot use '\(certificate)': \(error)")
         }
@@ -110,9 +127,9 @@ enum MachineFiles {
     }
 
     /// Nil only if there is no such file.
-    private static func read(_ path: String) throws(JoinFailure) -> [UInt8]? {
+    static func read(_ path: String, limit: Int = Limits.file) throws(JoinFailure) -> [UInt8]? {
         do {
-            return try SmallFile.read(path, limit: Limits.file)
+            return try SmallFile.read(path, limit: limit)
         } catch {
             if case .system(ENOENT) = error { return nil }
             throw .transient("cannot read '\(path)': \(error)")
@@ -126,7 +143,7 @@ enum MachineFiles {
     static func write(
         _ bytes: [UInt8], to path: String, mode: UInt32 = 0o644
     ) throws(JoinFailure) -> Bool {
-        guard try read(path) != bytes else { return false }
+        guard try read(path, limit: Limits.trustFile) != bytes else { return false }
         do {
             try SmallFile.makeFolder(folder(of: path))
             try SmallFile.replace(path, bytes, mode: mode)
@@ -134,6 +151,21 @@ enum MachineFiles {
             throw .transient("cannot write '\(path)': \(error)")
         }
         return true
+    }
+
+    /// Removes the file durably, if it exists.
+    static func remove(_ path: String) throws(JoinFailure) {
+        guard FileStamp(of: path) != nil else { return }
+        do {
+            try SmallFile.remove(path)
+            try FileDescriptor(opening: folder(of: path), O_RDONLY | O_DIRECTORY).sync()
+        } catch {
+            throw .transient("cannot remove '\(path)': \(error)")
+        }
+    }
+
+    static func remember(member address: String) throws(JoinFailure) {
+        try write(Array(address.utf8), to: knownMember)
     }
 
     static func writeClusterConfig(endpoints: [String], usesTLS: Bool = true) throws(JoinFailure) {

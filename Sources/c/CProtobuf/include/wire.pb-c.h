@@ -370,6 +370,10 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__SECRETS_KEYS_ADD = 137,
   /*
+   * SecretsKeysStatusRequest → SecretsKeysStatusResponse
+   */
+  MARTLET__WIRE__METHOD__SECRETS_KEYS_STATUS = 138,
+  /*
    * Served by martlet-scheduler (machine.proto)
    */
   /*
@@ -388,6 +392,10 @@ typedef enum _Martlet__Wire__Method {
    * MachineInputRequest → MachineInputResponse
    */
   MARTLET__WIRE__METHOD__MACHINE_INPUT = 147,
+  /*
+   * MachineDiagnosticsRequest → MachineDiagnosticsResponse
+   */
+  MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS = 148,
   /*
    * Served by martlet-update (update.proto)
    */
@@ -437,7 +445,19 @@ typedef enum _Martlet__Wire__Method {
   /*
    * JoinRequest → JoinResponse
    */
-  MARTLET__WIRE__METHOD__JOIN = 177
+  MARTLET__WIRE__METHOD__JOIN = 177,
+  /*
+   * RecoveryStatusRequest → RecoveryStatusResponse
+   */
+  MARTLET__WIRE__METHOD__RECOVERY_STATUS = 178,
+  /*
+   * RecoverRequest → RecoverResponse
+   */
+  MARTLET__WIRE__METHOD__RECOVER = 179,
+  /*
+   * JoinNewCaRequest → JoinNewCaResponse
+   */
+  MARTLET__WIRE__METHOD__JOIN_NEW_CA = 180
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__WIRE__METHOD)
 } Martlet__Wire__Method;
 /*

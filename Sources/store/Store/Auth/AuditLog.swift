@@ -93,10 +93,12 @@ enum Audit {
             .electionObserve, .treeWatch, .treeStatistics, .authStatus, .userGet, .userList,
             .roleGet, .roleList,
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
-            .machineCall,
+            .machineCall, .machineDiagnostics, .secretsKeysStatus,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
-            .joinStatus, .join, .none, .peer, .peerSecretsKeys, .unrecognized:
+            .joinStatus, .join, .recoveryStatus, .recover, .joinNewCa, .none, .peer,
+            .peerSecretsKeys,
+            .unrecognized:
             .looking
         }
     }
