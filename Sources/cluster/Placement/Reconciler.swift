@@ -63,6 +63,8 @@ package struct Reconciler: Equatable, Sendable {
         var isRunning: Bool { active != "inactive" && active != "failed" }
         /// Whether a start job has run, if there was one. A restart passes through the other states.
         var hasBegun: Bool { active != "inactive" && active != "deactivating" }
+        /// Whether it is starting or up.
+        var hasProcess: Bool { isRunning && hasBegun }
         package var isUp: Bool { active == "active" || active == "reloading" }
         package var isFailing: Bool { active == "failed" || sub == "auto-restart" }
     }
@@ -98,8 +100,8 @@ package struct Reconciler: Equatable, Sendable {
         case remove(String)
         /// Run daemon-reload; completed by `reloaded` or `reloadFailed`.
         case reload
-        /// These three are completed by `answered`, `startUnconfirmed` or `stopFailed`. The result
-        /// of an accepted start or restart is passed to `jobFinished`.
+        /// These three are completed by `answered`, `startRefused`, `startUnconfirmed` or
+        /// `stopFailed`. The result of an accepted start or restart is passed to `jobFinished`.
         case start(String)
         case stop(String)
         case restart(String)
@@ -183,6 +185,8 @@ package struct Reconciler: Equatable, Sendable {
         var isStartUnsaved = false
         /// A start or restart was requested, and systemd has neither begun nor finished it.
         var awaitsJob = false
+        /// That request repeats an earlier one, whose job may still be queued.
+        var isStartRepeated = false
         /// A unit with which systemd stops this one is active again.
         var isDependencyBack = false
 
@@ -202,9 +206,8 @@ package struct Reconciler: Equatable, Sendable {
             awaitsJob = false
             isTurning = false
             isReturning = false
-            isStartUnsaved = true
             desired?.isStarted = false
-            startRequest = state.isRunning ? .known : .doubtful
+            startRequest = state.hasProcess ? .known : .doubtful
             failed(at: now)
         }
 
@@ -294,7 +297,9 @@ package struct Reconciler: Equatable, Sendable {
                 $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
             }
             $0.wasTransient = wasTransient
-            $0.mayHaveStartJob = desired.isStarted && !wasTaken
+            // A job for the previous unit file may still wait when a new one is installed.
+            let mayBeRequested = desired.isStarted || (installed != nil && desired.target != .held)
+            $0.mayHaveStartJob = mayBeRequested && !wasTaken
             $0.isUnread = installed != nil && !desired.isStarted
         }
         dependents.set(name, text: desired.text)
@@ -390,20 +395,23 @@ package struct Reconciler: Equatable, Sendable {
             if !state.isRunning || state.active == "deactivating" {
                 entry.isStartedBySystemd = false
             }
-            if state.hasBegun {
+            // Until systemd has accepted a restart, it reports on the old process.
+            let isOldProcess =
+                entry.isBusy && entry.isReturning && entry.state.hasProcess && state.hasProcess
+            if state.hasBegun, !isOldProcess {
                 entry.isDependencyBack = false
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
             }
-            if state.isRunning, state.hasBegun { entry.mayHaveStartJob = false }
+            if state.hasProcess, !isOldProcess { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
             entry.state = state
-            if entry.startRequest == .doubtful, state.isRunning, state.hasBegun {
+            if entry.startRequest == .doubtful, state.hasProcess {
                 entry.desired?.isStarted = true
                 entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
                 entry.trouble = ""
             }
-            let beginsAgain = entry.isReturning && state.active == "inactive"
+            let beginsAgain = entry.isReturning && (state.active == "inactive" || isOldProcess)
             if !beginsAgain, state.active != "deactivating" { entry.isReturning = false }
             entry.isTurning = beginsAgain
             entry.moving =
@@ -470,13 +478,16 @@ package struct Reconciler: Equatable, Sendable {
         mustReload = mustReload || isReloading
         isReloading = false
         for name in names {
-            // A stop that was to cancel a start job may have been lost.
-            if entries[name]!.isBusy { entries[name]!.mayHaveStartJob = true }
-            entries[name]!.isBusy = false
+            let state = states[name] ?? .none
+            // A stop that was to cancel a start job may have been lost, and a unit that is stopping
+            // may be in the first half of a restart.
+            if entries[name]!.isBusy || state.active == "deactivating" {
+                entries[name]!.mayHaveStartJob = true
+            }
             entries[name]!.isTurning = false
-        }
-        for name in names {
-            update(name, to: states[name] ?? .none, at: now)
+            update(name, to: state, at: now)
+            if state.isRunning { entries[name]!.isTurning = false }
+            entries[name]!.isBusy = false
             entries[name]!.awaitsJob = false
             entries[name]!.isReturning = false
             entries[name]!.resume()
@@ -537,8 +548,18 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { entry in
             entry.isBusy = false
             guard entry.awaitsJob, entry.desired?.target == .running else { return }
+            // The saved request stays, so that the next agent process accepts a job that runs late.
+            if entry.state.hasProcess { entry.isStartUnsaved = true }
             entry.startFailed(reason, at: now)
         }
+    }
+
+    /// The unit was found, but its start or restart was not queued. The job of an earlier request
+    /// may still run.
+    package mutating func startRefused(_ name: String, _ reason: String, at now: Instant) {
+        guard entries[name]?.isStartRepeated == true, entries[name]?.desired?.target == .running
+        else { return answered(name, reason, at: now) }
+        startUnconfirmed(name, reason, at: now)
     }
 
     /// The start was not requested, because the unit's claim may have expired in the meantime.
@@ -565,6 +586,7 @@ package struct Reconciler: Equatable, Sendable {
             guard let failure, entry.desired?.target == .running, entry.desired?.isStarted == true
             else { return entry.awaitsJob ? entry.began() : () }
             if didNotRun {
+                entry.isStartUnsaved = true
                 entry.startFailed(failure, at: now)
             } else if entry.state.active == "failed" {
                 // The change of state has already counted as a failed attempt.
@@ -582,7 +604,7 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { entry in
             entry.isBusy = false
             entry.isTurning = true
-            entry.mayHaveStartJob = !isFinal
+            entry.mayHaveStartJob = !isFinal || entry.state.isRunning
             entry.moving = now + Limits.moving
             if entry.desired?.target != .running { entry.trouble = reason }
         }
@@ -736,6 +758,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.desired?.isStarted = true
             return take(name, &entry, false, &actions)
         }
+        entry.isStartRepeated = entry.startRequest == .doubtful
         if entry.desired?.isStarted == false || !entry.state.isRunning {
             entry.desired?.isStarted = true
             // One that runs already would else be taken for begun anew, should we end now.

@@ -1,0 +1,47 @@
+import Base
+import Placement
+import Testing
+import UnitFiles
+
+/// A unit occupies its machine until the machine confirms the removal, and no longer.
+@Suite struct RemovalTests {
+    @Test(arguments: [Placement.Target.running, .held, nil], [true, false])
+    func aNewLeaderKeepsConflictsAwayFromADeletedUnit(
+        target: Placement.Target?, isFirstPlan: Bool
+    ) throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        let old = try UnitName("old")
+        let text = target == nil ? "" : ControllerHarness.text("v1", "")
+        harness.controller.set(old, on: "m1", .init(text, restarts: 0), target)
+        if !isFirstPlan { _ = try harness.begun() }
+        try harness.want("new", "v1", "Conflicts=ol*")
+        #expect(try harness.begun() == [])
+        harness.controller.set(old, on: "m1", nil, nil)
+        #expect(try harness.begun() == ["new.service"])
+    }
+
+    @Test func aConfirmedRemovalOutdatesTheReport() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        try harness.want("a", "Replaces=b.service")
+        try harness.settle()
+        try harness.drop("a")
+        try harness.want("b")
+        #expect(harness.placement.plan(at: harness.now).contains(.release("a.service", from: "m1")))
+        harness.placement.set(try UnitName("a"), on: "m1", nil)
+        #expect(harness.placement.plan(at: harness.now).contains(.assign("b.service", to: "m1")))
+    }
+
+    /// Both files arrive between two plans.
+    @Test func aNewPatternMatchesAUnitThatIsLeavingWithAnEarlierFile() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        harness.machine("m2")
+        try harness.want("old", "MachineID=m1")
+        try harness.settle()
+        try harness.want("new", "MachineID=m1\nConflicts=ol*")
+        try harness.want("old", "MachineID=m2", revision: 2)
+        #expect(!harness.placement.plan(at: harness.now).contains(.assign("new.service", to: "m1")))
+    }
+}
