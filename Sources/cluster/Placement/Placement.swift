@@ -116,6 +116,7 @@ package struct Placement: Equatable, Sendable {
     /// Places in `jobs` that nobody has any more.
     var vacant: [Int32] = []
     var extras: [Int: UnitExtras] = [:]
+    var heldBack: [HeldBackKey: UnitSpec] = [:]
     var families: [Family] = []
     var familyPlaces: [String: Int32] = [:]
     var kinds = Kinds()
@@ -295,7 +296,12 @@ package struct Placement: Equatable, Sendable {
 
     /// An assignment as the store has it; nil when there is none.
     package mutating func set(_ unit: UnitName, on machine: String, _ assigned: Assigned?) {
-        change(unit, machine) { $0.assigned = assigned }
+        change(unit, machine) {
+            // A machine deletes its report before it confirms a removal, but another watch brings
+            // that deletion. Until then the report would pass for a unit without an assignment.
+            if assigned == nil, $0.assigned != nil, $0.assigned?.target == nil { $0.reported = nil }
+            $0.assigned = assigned
+        }
     }
 
     /// What one needs that runs there already, by a text that is not the one that is wanted.

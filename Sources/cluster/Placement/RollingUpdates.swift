@@ -54,7 +54,7 @@ extension Controller {
         // They may run there still, and come back all at once.
         var unseen: [String] = []
         var begun: [String] = []
-        var previous: [Edition] = []
+        var previous = PreviousFiles()
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
@@ -68,22 +68,26 @@ extension Controller {
                     begun.append(label)
                     // It has that until it is assigned the new one.
                     strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
-                    if let its, its != desired.edition { previous.append(its) }
+                    if let its, its != desired.edition { previous.add(its, assignment) }
                     continue
                 }
-                previous.append(its)
+                previous.add(its, assignment)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
-                guard !unitSpec.isGlobal else { continue }
                 let spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
                 specs[its.hash] = spec
-                keep(member, its, spec)
+                if unitSpec.isGlobal {
+                    placement.set(heldBack: spec, of: member, on: assignment.machine)
+                } else {
+                    keep(member, its, spec)
+                }
             }
         }
         guard !previous.isEmpty || isUnfinished(id, desired) else {
             return place(name, Controller.desiredState(unitSpec, desired.edition, .running))
         }
-        let good = lastGoodText(of: id, before: desired.edition, running: previous, replaced: old)
+        let good = lastGoodText(
+            of: id, before: desired.edition, running: previous.good, replaced: old)
         begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
     }
 
@@ -252,6 +256,7 @@ extension Controller {
     ) {
         guard !active.unitSpec.isGlobal else {
             strays["\(label)/\(active.name)"] = nil
+            placement.set(heldBack: nil, of: active.name, on: label)
             take(active.name, on: label, active.edition)
             return decisions.append(
                 .assign(active.name.description, to: label, active.edition, .running))
@@ -267,7 +272,12 @@ extension Controller {
     mutating func endRollout(_ id: String) {
         guard let active = rollouts.removeValue(forKey: id) else { return }
         rolloutNames.removeAll { $0 == id }
-        guard !active.unitSpec.isGlobal else { return }
+        guard !active.unitSpec.isGlobal else {
+            for status in placement.statuses(of: active.name) {
+                placement.set(heldBack: nil, of: active.name, on: status.machine)
+            }
+            return
+        }
         for member in members(of: active.name, active.unitSpec.count) {
             guard holdings.removeValue(forKey: member.description) != nil else { continue }
             if member != active.name { place(member, nil) }
