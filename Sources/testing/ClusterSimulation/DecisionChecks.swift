@@ -112,12 +112,11 @@ extension LeaderView {
         }
         return isReplaced
             || claimants(of: machine).contains { other in
-                // During a rolling update, the preempting unit may still have its previous unit
-                // file.
-                let texts = [
-                    desiredState(of: other, surplus: .max)?.text,
-                    rollouts.value(ofUnit: other.description)?.before,
-                ]
+                // During a rolling update, the preempting unit may still have an earlier unit file.
+                var texts = [desiredState(of: other, surplus: .max)?.text]
+                if rollouts.value(ofUnit: other.description) != nil {
+                    texts += Array(assignedTexts[other.description] ?? [])
+                }
                 return texts.contains { text in
                     text.flatMap { world.unitSpec($0, of: other) }?.priority ?? 0
                         > unitSpec.priority
@@ -141,16 +140,11 @@ extension LeaderView {
     }
 
     private func checkPendingUnits(_ world: World) {
-        for (name, desired) in wanted where desired.target != .inactive {
-            let unit = name.description
+        for (name, desired) in unexplained {
             guard let unitSpec = world.unitSpec(desired.text, of: name), !unitSpec.isGlobal,
-                !unitSpec.isJob,
-                !isStillGlobal(name, world)
+                !unitSpec.isJob, !isStillGlobal(name, world)
             else { continue }
-            let isSomewhere = places(unit).contains { machine($0) != nil }
-            if !isSomewhere, pendingReason(unit) == nil {
-                world.fail("'\(unit)' is pending without a reason")
-            }
+            world.fail("'\(name)' is pending without a reason")
         }
     }
 
