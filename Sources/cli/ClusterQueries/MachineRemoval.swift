@@ -17,7 +17,8 @@ extension CommandContext {
             of: machine, view, onlyIfOffline: onlyIfOffline,
             withProvisioning: try mayRead(SystemKeys.provisioning + Array(machine.utf8), what),
             identityKey: keepsIdentity ? nil : identity?.key)
-        let revocation = keepsIdentity ? [] : try revocationWrites(of: machine, identity)
+        let revocation =
+            keepsIdentity ? [] : try TrustQueries(self).revocationWrites(of: machine, identity)
         guard try commit("remove '\(machine)'", removal.writes + revocation) else { return false }
         // The members delete a worker's user themselves.
         if !keepsIdentity, identity.flatMap({ Identity(decoding: $0.value) })?.role == .member {

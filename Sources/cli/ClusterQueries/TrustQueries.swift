@@ -7,10 +7,14 @@ package import Records
 package import Wire
 
 /// The cluster's CAs and revocations; see `MachineTrust`.
-extension CommandContext {
+package struct TrustQueries {
+    private let session: CommandContext
+
+    package init(_ session: CommandContext) { self.session = session }
+
     /// Nil if the CA has never been rotated.
     package func authorities() throws(CommandError) -> Authorities? {
-        try readKey(SystemKeys.authorities, "read the cluster's CAs").flatMap {
+        try session.readKey(SystemKeys.authorities, "read the cluster's CAs").flatMap {
             Authorities(decoding: $0.value)
         }
     }
@@ -31,7 +35,7 @@ extension CommandContext {
     /// Warns if the revocation will push another one off the list.
     package func write(_ revocation: Revocation) throws(CommandError) -> GuardedWrite {
         if try count(SystemKeys.revocations, "count the revocations") >= Revocation.limit {
-            note(
+            session.note(
                 "warning: the cluster keeps \(Revocation.limit) revocations, so the oldest one is dropped. "
                     + "'martlet cluster rotate-ca' makes them all unnecessary")
         }
@@ -46,7 +50,9 @@ extension CommandContext {
     private func count(_ prefix: [UInt8], _ what: String) throws(CommandError) -> Int64 {
         let request = RangeRequest(
             key: prefix, rangeEnd: SystemKeys.end(of: prefix), countOnly: true)
-        let answer: RangeResponse = try call(what) { $0.range(request, retryPolicy, then: $1) }
+        let answer: RangeResponse = try session.call(what) {
+            $0.range(request, session.retryPolicy, then: $1)
+        }
         return Int64(answer.count)
     }
 }

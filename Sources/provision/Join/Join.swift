@@ -1,5 +1,3 @@
-package import Base
-
 /// How machines bootstrap and join a cluster: the decisions of martlet-provision's daemon.
 ///
 /// - `Joiner` decides what a machine does next: bootstrap, join, wait or renew its certificate.
@@ -27,8 +25,6 @@ package enum Join {
     package static let port: UInt16 = 2386
     package static let defaultCertificateLifetime = Limits.certificateLifetime
     package static let clockSkew = Limits.clockSkew
-    package static let recoveryCheck = Limits.recoveryCheck
-    package static let calmRecoveryCheck = Limits.calmRecoveryCheck
     /// The store user of the operator, and the role that permits everything.
     package static let root = "root"
 

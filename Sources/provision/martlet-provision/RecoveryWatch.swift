@@ -28,7 +28,7 @@ final class RecoveryWatch {
     init(_ context: DaemonContext, _ settings: JoinSettings, _ members: JoinClient) {
         (self.context, self.settings, self.members) = (context, settings, members)
         timer = Timer(on: context.loop) { [weak self] _ in self?.check() }
-        timer?.start(after: Join.recoveryCheck)
+        timer?.start(after: Join::Limits.recoveryCheck)
     }
 
     func close() {
@@ -38,7 +38,7 @@ final class RecoveryWatch {
 
     /// `done` gets the state of a member's store.
     func check(then done: @escaping (LocalStore?) -> Void = { _ in }) {
-        timer?.start(after: Join.recoveryCheck)
+        timer?.start(after: Join::Limits.recoveryCheck)
         guard settings.role == .member else {
             if isStoreStale { ask([]) { [weak self] _, status in self?.noteRecovery(status) } }
             return done(nil)
@@ -69,7 +69,7 @@ final class RecoveryWatch {
 
     private func compare(_ store: LocalStore) {
         record = store.recovery
-        if store.status.leaderID != 0 { timer?.start(after: Join.calmRecoveryCheck) }
+        if store.status.leaderID != 0 { timer?.start(after: Join::Limits.calmRecoveryCheck) }
         ask(store.members.map(\.peerAddress)) { [weak self] address, status in
             guard let self,
                 let job = RecoveryJob(following: status, at: address, cluster: store.clusterID)

@@ -211,7 +211,7 @@ package struct UserDeleteVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         try session.confirm(yes, "delete user '\(name)'")
-        try session.revokeCertificates(ofUser: name)
+        try Revoking(session).revokeCertificates(ofUser: name)
         let _: UserListResponse = try session.call("delete user '\(name)'") {
             $0.deleteUser(UserDeleteRequest(name: name), session.retryPolicy, then: $1)
         }

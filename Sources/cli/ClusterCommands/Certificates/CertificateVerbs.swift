@@ -240,7 +240,7 @@ package struct CertRevokeVerb: Verb {
         let folder = CADirectory(path: dir)
         try session.confirm(yes, "revoke the certificate of \(certificate.holder)")
         try folder.revoke(certificate, at: Validity.now)
-        let isPublished = session.publishRevocation(of: certificate)
+        let isPublished = Revoking(session).publishRevocation(of: certificate)
         let effect = isPublished ? " on all machines" : "; copy '\(folder.crlPath)' to all members"
         session.print(
             Rendering.object([

@@ -8,38 +8,46 @@ internal import TLS
 internal import Wire
 
 /// Puts certificates on the deny list of a cluster whose machines follow it.
-extension CommandContext {
+struct Revoking {
+    private let session: CommandContext
+    private let trust: TrustQueries
+
+    init(_ session: CommandContext) { (self.session, trust) = (session, TrustQueries(session)) }
+
     /// Precedes the user's deletion, so that an interrupted command can be run again.
     func revokeCertificates(ofUser name: String) throws(CommandError) {
         let what = "delete user '\(name)'"
-        let _: UserResponse = try call(what) {
-            $0.user(UserGetRequest(name: name), retryPolicy, then: $1)
+        let _: UserResponse = try session.call(what) {
+            $0.user(UserGetRequest(name: name), session.retryPolicy, then: $1)
         }
-        guard try followsRevocations(what) else { return }
+        guard try trust.followsRevocations(what) else { return }
         let now = Validity.now
         guard
             let revocation = Revocation(
-                ofUser: name, notBefore: now - Validity.backward, in: try authorities(), at: now)
+                ofUser: name, notBefore: now - Validity.backward, in: try trust.authorities(),
+                at: now)
         else { return }
         try publish(revocation, "revoke the certificates of '\(name)'")
         // Certificates count in whole seconds, and one that is issued after this command must work.
-        while Validity.now == now { _ = loop.run(for: .milliseconds(50)) { false } }
+        while Validity.now == now { _ = session.loop.run(for: .milliseconds(50)) { false } }
     }
 
     /// False if the cluster has another CA, has no such list, or cannot be told. The command also works offline.
     func publishRevocation(of certificate: Certificate) -> Bool {
-        guard (try? keyring())?.context.authorities.contains(where: certificate.isSigned) == true
+        guard
+            (try? session.keyring())?.context.authorities.contains(where: certificate.isSigned)
+                == true
         else {
             return false
         }
         do throws(CommandError) {
-            guard try followsRevocations("publish the revocation") else { return false }
+            guard try trust.followsRevocations("publish the revocation") else { return false }
             try publish(
-                Revocation(of: certificate, in: try authorities(), at: Validity.now),
+                Revocation(of: certificate, in: try trust.authorities(), at: Validity.now),
                 "publish the revocation")
             return true
         } catch {
-            note(
+            session.note(
                 "warning: the cluster still accepts the certificate; run this again later: \(error.message)"
             )
             return false
@@ -47,6 +55,6 @@ extension CommandContext {
     }
 
     private func publish(_ revocation: Revocation, _ what: String) throws(CommandError) {
-        _ = try commit(what, [try write(revocation)])
+        _ = try session.commit(what, [try trust.write(revocation)])
     }
 }

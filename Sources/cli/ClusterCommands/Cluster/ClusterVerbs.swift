@@ -184,7 +184,8 @@ package struct ClusterForgetVerb: Verb {
         try session.confirm(yes, "forget the worker '\(name)'")
         let request = TxnRequest(
             success: [.delete(key)]
-                + (try session.revocationWrites(of: name, record)).compactMap(\.operation))
+                + (try TrustQueries(session).revocationWrites(of: name, record)).compactMap(
+                    \.operation))
         let _: TxnResponse = try session.call("forget '\(name)'") {
             $0.transact(request, session.retryPolicy, then: $1)
         }

@@ -56,7 +56,7 @@ package struct JoinTokenCreateVerb: Verb {
                 "join tokens need a cluster with a CA. Use the config file written by 'martlet cluster init'"
             )
         }
-        let signer = try session.authorities()?.signer ?? Authority(authority)
+        let signer = try TrustQueries(session).authorities()?.signer ?? Authority(authority)
         let token = JoinToken(caHash: signer.fingerprint)
         var record = TokenRecord(token, note: note, created: now, expires: expires)
         record.generation = signer.generation
@@ -98,7 +98,7 @@ package struct JoinTokenListVerb: Verb {
         try session.scan(SystemKeys.joinTokens, "list the tokens") {
             records += TokenRecord(decoding: $0.value).map { [$0] } ?? []
         }
-        let authorities = try session.authorities()
+        let authorities = try TrustQueries(session).authorities()
         let rows = records.sorted { ($0.created, $0.id) < ($1.created, $1.id) }.map {
             $0.json(at: Validity.now, in: authorities)
         }
