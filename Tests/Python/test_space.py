@@ -17,20 +17,17 @@ import test_start
 from harness import slow, until
 from loopback_ports import free_port
 from test_disks import CLONE_NEWNS, attempt, put, status, volume, with_volumes
-from test_scenarios import ballast, drain, run, single
+from test_scenarios import CLI, ballast, drain, run, single
 from test_start import LIMIT, Member, Trio
 
 MEGABYTE = 1_000_000
 
 
-def store(port, prefix, megabytes, value_bytes=MEGABYTE):
-    """Returns the error if the store does not take that much. Small values go in transactions of 100."""
-    count = min(100, MEGABYTE // value_bytes)
-    for batch in range(megabytes * MEGABYTE // (count * value_bytes)):
-        words, text = ["put", f"{prefix}{batch:06}", "-"], "v" * value_bytes
-        if count > 1:
-            words, text = ["txn"], "\n" + "".join(f"put {prefix}{batch:06}/{n:02} {text}\n" for n in range(count))
-        done = attempt("--host", f"127.0.0.1:{port}", "store", *words, "--timeout", "60s", input=text)
+def store(port, prefix, megabytes):
+    """Returns the error if the store does not take that much."""
+    for number in range(megabytes):
+        done = attempt("--host", f"127.0.0.1:{port}", "store", "put", f"{prefix}{number:03}", "-", "--timeout", "60s",
+                       input="v" * MEGABYTE)
         if done.returncode:
             return done.stderr
     return None
@@ -63,14 +60,14 @@ def expect_sound(data):
     run("store", "verify", "--data-dir", data)
 
 
-def deleting_and_compacting_frees_a_full_volume(folder, value_bytes=MEGABYTE):
+def deleting_and_compacting_frees_a_full_volume(folder):
     def test():
         metrics = free_port()
         port = free_port()
         member = Member(folder, "--listen", f"127.0.0.1:{port}", "--metrics-address", f"127.0.0.1:{metrics}").started()
         drain(member)
         run("status", "--wait", port=port)
-        assert "no space on member" in store(port, "a", 100, value_bytes)
+        assert "no space on member" in store(port, "a", 100)
         revision = delete(port, "a")
 
         # The checkpoint of the deletion does not fit, and a backup has the deletion all the same.
@@ -90,7 +87,18 @@ def deleting_and_compacting_frees_a_full_volume(folder, value_bytes=MEGABYTE):
 
 @slow
 def deleting_small_values_frees_a_full_volume(folder):
-    deleting_and_compacting_frees_a_full_volume(folder, 1000)
+    def test():
+        member, port = single(folder)
+        drain(member)
+        load = os.path.join(os.path.dirname(CLI), "martlet-load")
+        done = subprocess.run([load, "fill", "--host", f"127.0.0.1:{port}", "--keys", "400000", "--depth", "256",
+                               "--value-size", "256"], capture_output=True, text=True, timeout=3 * LIMIT, check=False)
+        assert "no space on member" in done.stdout + done.stderr, done
+        compact(port, delete(port, ""))
+        expect_space_for(port, "b", 32)
+        member.stop(signal.SIGKILL)
+        expect_sound(os.path.join(folder, "data"))
+    with_volumes(folder, ["data"], test)
 
 
 @slow
