@@ -113,7 +113,9 @@ extension Store {
         precondition(localAlarm == nil || space.hasFailedWrite, "a local alarm has its cause")
         let headroom = diskHeadroom
         if hasAlarm(.disk) {
-            if !space.hasFailedWrite, headroom?.isAmple ?? true { askOff(.disk) }
+            // The deletion of many keys lowers the need for space only once it is written.
+            let isWritten = mvcc.overlayBytes + mvcc.frozenBytes < settings.checkpointBytes
+            if isWritten, !space.hasFailedWrite, headroom?.isAmple ?? true { askOff(.disk) }
         } else if let headroom, headroom.isShort {
             ask(.disk, headroom.words, headroom.used, headroom.limit)
         } else if space.hasFailedWrite {
