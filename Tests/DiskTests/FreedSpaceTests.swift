@@ -23,7 +23,7 @@ import Testing
         return stat("\(scratch.path)/state", &status) == 0 ? status.st_blocks * 512 : -1
     }
 
-    @Test(arguments: [(60, 100_000), (1_500, 2_100), (5_000, 900)])
+    @Test(arguments: [(60, 100_000), (1_500, 3_900), (5_000, 900)])
     func aDeletionThatDoesNotFitIsWrittenWithItsCompaction(keys: Int, valueBytes: Int) throws {
         var counting = try Counting(Engine(scratch.path, mapBytes: 10 << 20))
         try fill(&counting, keys: keys, valueBytes: valueBytes)

@@ -231,10 +231,11 @@ extension Checkpoint {
 
     /// Rewrites the events of a revision without the versions of earlier revisions.
     private func dropReplacedVersions(at revision: Revision, in tables: some WritableTables) {
+        typealias Rewritten = (order: Layout.Order, record: [UInt8])
         var start = Layout.Order(revision: revision, sub: 0)
         let to = Layout.event(start.nextRevision)
         while true {
-            var batch: [(order: Layout.Order, record: [UInt8])] = []
+            var batch: [Rewritten] = []
             let from = Layout.event(start)
             tables.scan(.events, from: from.span, to: to.span, descending: false) { place, record in
                 let event = Layout.Event(record)

@@ -295,6 +295,7 @@ extension Store {
     mutating func checkpointFailed() {
         checkpointing.checkInvariants()
         checkpointing.failed(holding: mvcc.frozenBytes, at: now)
+        precondition(checkpointing.isDue, "the next attempt is wanted")
         space.failed(.checkpoint, at: now, clusterTime: shownTime)
         openBackups()
         precondition(checkpointing.head == nil, "whoever waited for the checkpoint was told")

@@ -21,6 +21,7 @@ struct DiskHeadroom: Equatable {
         isForSnapshot = receivesSnapshots && used + margin > forDeletion
         required = isForSnapshot ? used + margin : forDeletion
         limit = isForSnapshot ? (total - min(margin, total)) / 2 : total - min(required, total)
+        precondition(required >= floor, "the floor always stays free")
         precondition(limit <= total, "the limit lies within the disk")
     }
 

@@ -32,6 +32,7 @@ struct Space {
         case .checkpoint: checkpointFailedSince = checkpointFailedSince ?? clusterTime
         }
         precondition(hasFailedWrite, "a failure is remembered")
+        precondition(write != .log || logFailedSince != nil, "a full WAL is told apart")
     }
 
     var failureWords: String {
@@ -112,6 +113,7 @@ extension Store {
         precondition(raft.leader != nil, "somebody takes alarms to the log")
         precondition(localAlarm == nil || space.hasFailedWrite, "a local alarm has its cause")
         let headroom = diskHeadroom
+        precondition(headroom?.isShort != true || headroom?.isAmple != true, "alarms do not flap")
         if hasAlarm(.disk) {
             // The deletion of many keys lowers the need for space only once it is written.
             let isWritten = mvcc.overlayBytes + mvcc.frozenBytes < settings.checkpointBytes
