@@ -36,12 +36,12 @@ import UnitFiles
     /// Both files arrive between two plans.
     @Test func aNewPatternMatchesAUnitThatIsLeavingWithAnEarlierFile() throws {
         var harness = PlacementHarness()
-        harness.machine("m1")
-        harness.machine("m2")
-        try harness.want("old", "MachineID=m1")
+        harness.machine("m1", labels: ["rack=1"])
+        harness.machine("m2", labels: ["rack=2"])
+        try harness.want("old", "MachineMetadata=rack=1")
         try harness.settle()
-        try harness.want("new", "MachineID=m1\nConflicts=ol*")
-        try harness.want("old", "MachineID=m2", revision: 2)
+        try harness.want("new", "MachineMetadata=rack=1\nConflicts=ol*")
+        try harness.want("old", "MachineMetadata=rack=2", revision: 2)
         #expect(!harness.placement.plan(at: harness.now).contains(.assign("new.service", to: "m1")))
     }
 }

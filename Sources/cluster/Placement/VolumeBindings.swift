@@ -100,10 +100,14 @@ extension Placement {
         let id = machines.hosts[host].machine?.id ?? ""
         let binding = VolumeBinding(name, volume, on: machine, machineID: id)
         guard !volumeTable.bindings(of: name).contains(binding) else { return }
-        // The abandoned copy is gone, or the unit could not be here. A unit that is still assigned
-        // with that copy needs its binding, so that `leaveWrongCopies` finds it.
-        for old in volumeTable.copy(of: volume, on: machine)?.abandoned ?? []
-        where old.unit != name && !isKept(old.unit, on: host) {
+        // The abandoned copy is gone, or the unit could not be here.
+        for old in volumeTable.copy(of: volume, on: machine)?.abandoned ?? [] where old.unit != name
+        {
+            // Without its binding, nothing would show that the other unit is assigned with that copy.
+            if let other = places[old.unit.description].map({ Int($0) }) {
+                leaveWrongCopies(other, &decisions)
+                touch(other)
+            }
             unbind(old, &decisions)
         }
         volumeTable.set(binding, isStored: true)
