@@ -156,6 +156,10 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         #expect(progress == .done(members: ["n1", "n2"], missing: ["10.0.0.3"]))
         let failed = machine(1, RecoveryStatusResponse(failedID: 7, failure: "no space"))
         progress = wait.progress(RecoverySurvey([failed]))
-        #expect(progress == .failed("no space"))
+        #expect(progress == .failed("it was undone: no space"))
+        progress = wait.progress(RecoverySurvey([member(1, cluster: 5, leader: 1)]))
+        #expect(progress == .waiting("'n1': catching up"), "its store has not applied its log yet")
+        progress = wait.progress(RecoverySurvey([member(1, cluster: 5, leader: 1, log: (2, 0))]))
+        #expect(progress == .failed("another recovery has taken its place"))
     }
 }

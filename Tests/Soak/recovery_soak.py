@@ -64,7 +64,7 @@ def test_the_keys_are_rotated_while_a_member_crashes():
     martlet("machine", "drain", "n2")
     application.await_progress()
     began = time.monotonic()
-    for words in [("cluster", "rotate-ca", DIRECTORY), ("secret", "rotate-key")]:
+    for words in [("cluster", "rotate-ca", DIRECTORY, "--yes"), ("secret", "rotate-key")]:
         with subprocess.Popen(command(*words), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotation:
             first = rotation.stdout.readline()
             rig("crash", "n2")

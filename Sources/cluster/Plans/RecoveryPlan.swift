@@ -127,12 +127,12 @@ extension RecoverySurvey {
                     + "addresses with member.yaml, and add --backup")
         }
         guard request.member == nil, !request.overwrites,
-            let silent = machines.first(where: { $0.status?.hasData == true && $0.store == nil })
+            let silent = machines.first(where: \.isUnsettled)
         else { return }
         throw Refusal(
             message:
-                "'\(silent.name)' has data, but its store does not respond. Start it, or go on "
-                + "without its data: "
+                "'\(silent.name)' has data, but its store is stopped or starting. Start it, or go "
+                + "on all the same: "
                 + (request.backup == nil ? "name a survivor with --from" : "add --overwrite"),
             mayPass: true)
     }

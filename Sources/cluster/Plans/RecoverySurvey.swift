@@ -27,6 +27,12 @@ package struct RecoverySurvey: Equatable, Sendable {
         var store: StatusResponse? { status?.store }
         var clusterID: String? { store?.header.map { Hex.id($0.clusterID) } }
 
+        /// It has data, and its store does not respond or is still joining a cluster without a leader.
+        var isUnsettled: Bool {
+            guard let status, status.hasData else { return false }
+            return status.store.map { $0.leaderID == 0 && !status.activity.isEmpty } ?? true
+        }
+
         func isAt(_ endpoint: String) -> Bool {
             ["\(address):", "[\(address)]:"].contains(where: endpoint.hasPrefix)
         }

@@ -4,7 +4,6 @@ internal import Wire
 package struct RecoveryWait: Equatable, Sendable {
     package enum Progress: Equatable, Sendable {
         case waiting(String)
-        /// It was undone, for this reason.
         case failed(String)
         /// The voters by name, and the addresses that have never responded.
         case done(members: [String], missing: [String])
@@ -25,10 +24,13 @@ package struct RecoveryWait: Equatable, Sendable {
         expect(survey)
         guard let first = survey.machines.first(where: { $0.address == address }),
             let status = first.status
-        else { return .waiting("the member at \(address) does not respond") }
-        guard status.failedID != id else { return .failed(status.failure) }
+        else { return .waiting("'\(address)': it does not respond") }
+        guard status.failedID != id else { return .failed("it was undone: \(status.failure)") }
         guard !status.isRecovering, status.recovery?.id == id else {
-            let isOther = !status.isRecovering && status.store != nil
+            // A store that has just started has not applied the record yet.
+            let isOther =
+                status.activity.isEmpty && !status.isRecovering
+                && status.store.map { $0.leaderID != 0 && $0.appliedIndex == $0.lastIndex } == true
             return isOther
                 ? .failed("another recovery has taken its place")
                 : .waiting("'\(first.name)': \(first.state(in: first.clusterID))")

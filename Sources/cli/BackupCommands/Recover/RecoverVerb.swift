@@ -81,7 +81,7 @@ package struct ClusterRecoverVerb: Verb {
             switch wait.progress(survey) {
             case .failed(let reason):
                 throw .failed(
-                    "the recovery failed on '\(plan.machine.name)' and was undone: \(reason)")
+                    "the recovery failed on '\(plan.machine.name)', and \(reason)")
             case .waiting(let reason):
                 if reason != shown { session.note("waiting for \(reason)") }
                 shown = reason
