@@ -14,7 +14,7 @@ internal import Wire
 package struct SupportBundleVerb: Verb {
     package static let examples = [
         Example("Collect what is needed to look into a problem", "martlet support-bundle"),
-        Example("With the logs of a week", "martlet support-bundle bundle.tar --since 168h"),
+        Example("With the logs of a day", "martlet support-bundle bundle.tar --since 24h"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
