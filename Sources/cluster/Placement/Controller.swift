@@ -153,7 +153,11 @@ package struct Controller: Equatable, Sendable {
         _ unit: UnitName, on machine: String, _ edition: Edition?, _ target: Placement.Target?
     ) {
         let key = "\(machine)/\(unit)"
-        if !hasPlanned { idle[key] = target == .running ? nil : edition.map { .init(edition: $0, isRemoved: target == nil) } }
+        if !hasPlanned {
+            idle[key] =
+                target == .running
+                ? nil : edition.map { .init(edition: $0, isRemoved: target == nil) }
+        }
         guard let edition else {
             strays[key] = nil
             return placement.set(unit, on: machine, nil)

@@ -72,7 +72,9 @@ struct LeaderView {
     /// before its assignment, whichever deletion arrives first.
     private mutating func set(_ unit: String, on machine: String, _ new: Assignment?) {
         var new = new
-        if new == nil, assignments[unit]?[machine]?.target == .gone { reports[unit]?[machine] = nil }
+        if new == nil, assignments[unit]?[machine]?.target == .gone {
+            reports[unit]?[machine] = nil
+        }
         if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
         assignments[unit, default: [:]][machine] = new
         if let new, new.target == .running { assignedTexts[unit, default: []].insert(new.text) }
