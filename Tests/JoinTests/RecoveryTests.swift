@@ -88,12 +88,21 @@ private func job(_ kind: RecoveryJob.Kind, _ phase: RecoveryJob.Phase = .ordered
         let request = RecoverRequest(action: .recoverStart, recovery: record)
         func order(cluster: UInt64?, after earlier: RecoveryJob? = nil) -> RecoveryJob? {
             try? RecoveryJob(
-                request, on: "n3", at: "10.0.0.3", cluster: cluster, after: earlier, now: 9)
+                request, on: "n3", at: "10.0.0.3",
+                store: cluster.map { ResponseHeader(clusterID: $0) }, after: earlier, now: 9)
         }
         #expect(order(cluster: 1)?.kind == .force && order(cluster: 1)?.record.time == 9)
         #expect(order(cluster: 2) == nil && order(cluster: nil) == nil)
         #expect(order(cluster: 1, after: job(.force, .moved)) == nil)
         #expect(order(cluster: 1, after: job(.force, .failed)) != nil)
+    }
+
+    @Test func aRestorePassesTheRevisionOfTheStoreThatItReplaces() throws {
+        var request = RecoverRequest(action: .recoverStart, recovery: record)
+        request.recovery?.backup = "older"
+        let store = ResponseHeader(clusterID: 1, revision: 3_000_000_000)
+        let job = try RecoveryJob(request, on: "n3", at: "a", store: store, after: nil, now: 9)
+        #expect(RecoveryJob(decoding: job.encoded)?.skippedRevisions == 4_000_000_000)
     }
 
     @Test func onlyMembersOfAReplacedClusterFollow() {

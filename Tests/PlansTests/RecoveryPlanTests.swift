@@ -133,7 +133,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         }
         #expect(try plan(recovered()).record.id == 7)
         record.finished = true
-        #expect(refusal(recovered()).contains("needs no recovery"))
+        #expect(refusal(recovered()).contains("needs no recovery. What 'n2' accept is lost"))
     }
 
     @Test func aSecondRecoveryStillReplacesTheFirstCluster() throws {

@@ -166,8 +166,14 @@ extension RecoverySurvey {
         guard candidates.count == 1 else { return cluster }
         guard !cluster.hasLeader else {
             let strays = clusters.filter { $0.id != cluster.id }.flatMap(\.machines).map(\.name)
+            let former = machines.filter { machine in
+                machine.store != nil && !clusters.contains { $0.id == machine.clusterID }
+            }
             let advice =
-                if !strays.isEmpty {
+                if !former.isEmpty {
+                    ". What \(listed(former.map(\.name))) accept is lost: they are still in the cluster "
+                        + "that it has replaced. Stop them, or let them reach '\(cluster.longest.name)', and they join it"
+                } else if !strays.isEmpty {
                     ". Run 'martlet machine reset --local' on \(listed(strays)), to end their empty cluster"
                 } else if cluster.isEmpty {
                     ". It is empty: if its members have replaced lost ones, add --backup"

@@ -34,6 +34,9 @@ package enum Limits {
     /// Between a machine's checks for a recovery, and between those of a member that has a leader.
     package static let recoveryCheck = Instant.Span.seconds(5)
     package static let calmRecoveryCheck = Instant.Span.seconds(15)
+    /// Revisions that a recovery skips for writes that it does not know of, and the most that it can skip.
+    package static let skippedRevisions: Int64 = 1_000_000_000
+    package static let mostSkippedRevisions: Int64 = 1 << 40
     /// For the members of a running cluster to notice a recovery, and for `Exclusive=` units to stop.
     package static let replacement = Instant.Span.seconds(40)
 

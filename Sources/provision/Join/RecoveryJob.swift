@@ -44,6 +44,7 @@ package struct RecoveryJob: Equatable, Sendable {
     /// The member's own address or, for `rejoin`, that of a member of the new cluster.
     package var address: String
     package var replacesRunning = false
+    package var skippedRevisions = Limits.skippedRevisions
     package var failure = ""
 
     private static let version: Int64 = 1
@@ -103,6 +104,7 @@ package struct RecoveryJob: Equatable, Sendable {
             .init("phase", .string(phase.rawValue)),
             .init("record", .string(Base64.encode(record.encoded))),
             .init("address", .string(address)), .init("replaces_running", .bool(replacesRunning)),
+            .init("skipped_revisions", .integer(skippedRevisions)),
             .init("failure", .string(failure)),
         ])
         return Array(json.line.utf8)
@@ -121,16 +123,18 @@ package struct RecoveryJob: Equatable, Sendable {
         self.init(kind, record, address: address)
         self.phase = phase
         replacesRunning = json["replaces_running"] == .bool(true)
+        skippedRevisions = json["skipped_revisions"]?.integer ?? skippedRevisions
         failure = json["failure"]?.text ?? ""
     }
 }
 
 extension RecoveryJob {
-    /// The job for an operator's order, on a member whose store is that of `cluster`.
+    /// The job for an operator's order, on a member whose store responds with this header.
     package init(
-        _ request: RecoverRequest, on machine: String, at address: String, cluster: UInt64?,
+        _ request: RecoverRequest, on machine: String, at address: String, store: ResponseHeader?,
         after earlier: RecoveryJob?, now: Int64
     ) throws(JoinFailure) {
+        let cluster = store?.clusterID
         guard var record = request.recovery, record.id != 0 else {
             throw .refused("the recovery has no ID")
         }
@@ -146,6 +150,10 @@ extension RecoveryJob {
         (record.machine, record.time, record.finished) = (machine, UInt64(clamping: now), false)
         self.init(record.backup.isEmpty ? .force : .restore, record, address: address)
         replacesRunning = request.replacesRunning
+        // The store may be far ahead of the backup, as after an earlier recovery.
+        if kind == .restore, let revision = store?.revision {
+            skippedRevisions = min(skippedRevisions + revision, Limits.mostSkippedRevisions)
+        }
     }
 
     /// The job of a member of `cluster` to which the member at `address` has sent this status; nil if

@@ -241,7 +241,11 @@ final class JoinService: Service {
         let forget: Action = {
             complete($0) { () throws(JoinFailure) in try RecoveryFiles.remove() }
         }
-        let record = machine?.recovery?.announcement.map { [client.save($0), forget] } ?? []
+        // The recovered records list backups on disks that may be gone. Each member writes its own again.
+        let statuses = DeleteRangeRequest(
+            key: SystemKeys.backupStatuses, rangeEnd: SystemKeys.end(of: SystemKeys.backupStatuses))
+        let clear = storeCall { client.delete(statuses, $0, then: $1) }
+        let record = machine?.recovery?.announcement.map { [clear, client.save($0), forget] } ?? []
         inOrder([enable] + record) { [loop = context.loop] failure in
             loop.nextTurn { client.close() }
             done(failure)

@@ -32,8 +32,6 @@ enum Limits {
 
     /// For one command of a recovery, which may have to read and write the whole store.
     static let recoveryCommand = Instant.Span.seconds(6 * 3_600)
-    /// Clients of a replaced cluster must never see a revision twice.
-    static let skippedRevisions = 1_000_000_000
 
     /// Connections to the join port, and admissions under way. More are refused as overloaded.
     static let connections = 256

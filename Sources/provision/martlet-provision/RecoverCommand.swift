@@ -90,7 +90,7 @@ private struct RecoveryRun {
     }
 
     private func build(_ job: RecoveryJob, from kept: String) throws(JoinFailure) {
-        let bump = ["--bump-revision", String(Limits.skippedRevisions)]
+        let bump = ["--bump-revision", String(job.skippedRevisions)]
         guard job.kind == .restore else {
             // The store's commands open only a directory that their user owns.
             try run(["chown", "-R", "root", kept])

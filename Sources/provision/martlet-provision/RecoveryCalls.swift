@@ -83,7 +83,7 @@ final class RecoveryCalls {
     private func start(_ request: RecoverRequest, _ store: LocalStore?) throws(JoinFailure) {
         guard let address = address() else { throw .transient("this member has no address yet") }
         let job = try RecoveryJob(
-            request, on: ThisMachine.name, at: address, cluster: store?.clusterID,
+            request, on: ThisMachine.name, at: address, store: store?.status.header,
             after: try RecoveryFiles.load(), now: MachineFiles.now)
         guard job.kind == .force || upload == job.record.id else {
             throw .refused("the backup has not been uploaded")

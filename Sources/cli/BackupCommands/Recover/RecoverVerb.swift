@@ -190,7 +190,7 @@ package struct ClusterRecoverVerb: Verb {
                 : "To replace the members at \(missing.joined(separator: ", ")), boot blank machines "
                     + "with member.yaml.",
             paused.isEmpty ? nil : ReleaseRollout.pauseNotice,
-            "Run 'martlet health' to see how the applications are.",
+            "Run 'martlet health' in a minute: until their leases end, lost machines count as online.",
         ]
         session.print(
             Rendering.object([
