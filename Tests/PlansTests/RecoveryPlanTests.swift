@@ -119,7 +119,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
 
     @Test func nothingToRecoverFromIsRefused() {
         #expect(refusal([lost(1), lost(2)]).contains("no member responds"))
-        #expect(refusal([machine(1), lost(2)]).contains("Add --backup"))
+        #expect(refusal([machine(1), lost(2)]).contains("add --backup"))
         #expect(refusal([member(3), Machine(address: "a", answer: .tooOld)]).contains("a release"))
     }
 

@@ -152,7 +152,10 @@ extension RecoverySurvey {
         throws(RecoveryPlan.Refusal) -> Cluster
     {
         guard let first = candidates.first else {
-            throw Refusal(message: "no member that responds has any data. Add --backup")
+            throw Refusal(
+                message:
+                    "no member that responds has any data. Start one that has, or on which a recovery "
+                    + "has begun. If there is none, add --backup")
         }
         guard candidates.count == 1 || chosen != nil else {
             throw Refusal(

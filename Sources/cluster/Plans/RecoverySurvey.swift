@@ -46,7 +46,9 @@ package struct RecoverySurvey: Equatable, Sendable {
                 guard let store = status.store, !status.isRecovering else {
                     return status.isRecovering
                         ? status.activity
-                        : status.hasData ? "has data, but its store does not respond" : "blank"
+                        : status.hasData
+                            ? "has data, but its store does not respond"
+                            : "has not joined a cluster"
                 }
                 return (status.isEmpty ? "empty " : "") + "cluster \(clusterID ?? ""), "
                     + (store.leaderID == 0 ? "no leader" : "has a leader")

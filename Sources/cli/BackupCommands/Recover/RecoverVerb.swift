@@ -153,8 +153,11 @@ package struct ClusterRecoverVerb: Verb {
         throws(CommandError)
     {
         for line in plan.consequences { session.terminal.printError(TerminalText.escape(line)) }
-        let data = source.map {
-            "the backup at revision \($0.revision), with \(Formatting.count($0.keys, "key"))"
+        let data = source.map { "'\(TerminalText.escape($0.origin))'" }
+        if let source, let data {
+            session.terminal.printError(
+                "The backup \(data) has \(Formatting.count(source.keys, "key")) at revision \(source.revision)."
+            )
         }
         let name = TerminalText.escape(plan.machine.name)
         try session.confirm(yes, "make a new cluster on '\(name)' from \(data ?? "its data")")
