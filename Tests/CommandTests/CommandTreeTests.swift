@@ -113,7 +113,8 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try ManPages.pages()
         let nouns = [
-            "health", "status", "top", "events", "dashboard", "webhook", "support-bundle", "cluster", "machine",
+            "health", "status", "top", "events", "dashboard", "webhook", "support-bundle",
+            "cluster", "machine",
             "backup",
             "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace", "store",
             "keys", "provision", "install", "cert",

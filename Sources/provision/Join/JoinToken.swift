@@ -19,13 +19,17 @@ package struct JoinToken: Equatable, Sendable {
     /// rotation arrives at the same one.
     package init(of issuer: Issuer) {
         let digest = Secret.digest(Array("martlet join token\n".utf8) + issuer.key.pem)
-        self.init(caHash: issuer.certificate.fingerprint, secret: String(digest.prefix(2 * JoinToken.secretBytes)))
+        self.init(
+            caHash: issuer.certificate.fingerprint,
+            secret: String(digest.prefix(2 * JoinToken.secretBytes)))
     }
 
     private init(caHash: String, secret: String) { (self.caHash, self.secret) = (caHash, secret) }
 
     /// The same secret with another CA of the cluster.
-    package func pinned(to caHash: String) -> JoinToken { JoinToken(caHash: caHash, secret: secret) }
+    package func pinned(to caHash: String) -> JoinToken {
+        JoinToken(caHash: caHash, secret: secret)
+    }
 
     package init?(_ text: String) {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)

@@ -57,7 +57,9 @@ package struct MachineTrust: Equatable, Sendable {
     package mutating func follow(_ stored: Stored, at now: Int64) {
         if let other = stored.authorities { adopt(other) }
         var all = stored.revocations
-        for own in revocations where all[own.key]?.created ?? .min < own.created { all[own.key] = own }
+        for own in revocations where all[own.key]?.created ?? .min < own.created {
+            all[own.key] = own
+        }
         revocations = all.values.filter { $0.isNeeded(in: authorities, at: now) }
             .sorted { ($0.created, $0.entry.text) < ($1.created, $1.entry.text) }
             .suffix(Limits.revocations)
@@ -70,7 +72,9 @@ package struct MachineTrust: Equatable, Sendable {
             ?? (stored.revision == 0 && authorities.newest.generation > 1)
         if isBehind { return authorities.transaction(replacing: stored.revision) }
         // One that is about to be dropped is not put back, because the members' clocks differ.
-        let missing = revocations.filter { stored.revocations[$0.key] == nil && now < $0.expires ?? .max }
+        let missing = revocations.filter {
+            stored.revocations[$0.key] == nil && now < $0.expires ?? .max
+        }
         let kept = Set(revocations.map(\.key))
         let deletions = stored.revocations.keys.filter { !kept.contains($0) }
             .sorted { $0.lexicographicallyPrecedes($1) }
@@ -84,13 +88,15 @@ package struct MachineTrust: Equatable, Sendable {
         guard authorities.newest.generation > 1 else { return .current }
         guard let issuer = authorities.issuer(of: certificate), authorities.trusted.contains(issuer)
         else { return .retired }
-        return authorities.phase == .reissuing && issuer != authorities.signer && canSign ? .outgoing : .current
+        return authorities.phase == .reissuing && issuer != authorities.signer && canSign
+            ? .outgoing : .current
     }
 
     // MARK: Format
 
     package init?(decoding bytes: [UInt8]) {
-        guard let json = try? JSON(parsing: bytes), json["version"]?.integer == MachineTrust.version,
+        guard let json = try? JSON(parsing: bytes),
+            json["version"]?.integer == MachineTrust.version,
             let authorities = json["authorities"].flatMap(Authorities.init)
         else { return nil }
         self.authorities = authorities

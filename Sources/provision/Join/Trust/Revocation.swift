@@ -18,7 +18,9 @@ package struct Revocation: Equatable, Sendable {
     package static let limit = Limits.revocations
     private static let version: Int64 = 1
 
-    private init(_ entry: DenyList.Entry, _ authorities: Authorities?, _ now: Int64, expires: Int64?) {
+    private init(
+        _ entry: DenyList.Entry, _ authorities: Authorities?, _ now: Int64, expires: Int64?
+    ) {
         (self.entry, generation) = (entry, authorities?.newest.generation ?? 1)
         (created, self.expires) = (now, expires)
     }
@@ -28,7 +30,9 @@ package struct Revocation: Equatable, Sendable {
     }
 
     /// All certificates for the machine's key. A member signs its own, so they have no last one.
-    package init(of machine: String, _ identity: Identity, in authorities: Authorities?, at now: Int64) {
+    package init(
+        of machine: String, _ identity: Identity, in authorities: Authorities?, at now: Int64
+    ) {
         let end = max(identity.expires ?? 0, now + Limits.certificateLifetime)
         self.init(
             .holder(identity.holderID(of: machine)), authorities, now,
@@ -37,8 +41,11 @@ package struct Revocation: Equatable, Sendable {
 
     /// The user's certificates that are valid from `notBefore` or earlier. Nil for `root` and for the users of
     /// machines, without whose certificates the cluster could not be reached.
-    package init?(ofUser name: String, notBefore: Int64, in authorities: Authorities?, at now: Int64) {
-        guard name != Join.root, MachineRole(ofUser: name) == nil, Issuer.Subject.fault(in: name) == nil
+    package init?(
+        ofUser name: String, notBefore: Int64, in authorities: Authorities?, at now: Int64
+    ) {
+        guard name != Join.root, MachineRole(ofUser: name) == nil,
+            Issuer.Subject.fault(in: name) == nil
         else { return nil }
         self.init(.user(name, notBefore: notBefore), authorities, now, expires: nil)
     }
