@@ -32,6 +32,7 @@ struct Space {
         case .checkpoint: checkpointFailedSince = checkpointFailedSince ?? clusterTime
         }
         precondition(hasFailedWrite, "a failure is remembered")
+        precondition(write != .log || logFailedSince != nil, "a full WAL is told apart")
     }
 
     var failureWords: String {
@@ -112,8 +113,11 @@ extension Store {
         precondition(raft.leader != nil, "somebody takes alarms to the log")
         precondition(localAlarm == nil || space.hasFailedWrite, "a local alarm has its cause")
         let headroom = diskHeadroom
+        precondition(headroom?.isShort != true || headroom?.isAmple != true, "alarms do not flap")
         if hasAlarm(.disk) {
-            if !space.hasFailedWrite, headroom?.isAmple ?? true { askOff(.disk) }
+            // The deletion of many keys lowers the need for space only once it is written.
+            let isWritten = mvcc.overlayBytes + mvcc.frozenBytes < settings.checkpointBytes
+            if isWritten, !space.hasFailedWrite, headroom?.isAmple ?? true { askOff(.disk) }
         } else if let headroom, headroom.isShort {
             ask(.disk, headroom.words, headroom.used, headroom.limit)
         } else if space.hasFailedWrite {
