@@ -208,7 +208,12 @@ extension Placement {
         if !assignment.usesCapacity {
             assignment.kind = nil
         } else if assignment.kind == nil || isCurrent {
-            assignment.kind = kind(of: job, on: host)
+            assignment.kind = jobs[job].kind
+            if !heldBack.isEmpty, let desired = assignment.kind,
+                let earlier = heldBack[HeldBackKey(job: job, host: host)]
+            {
+                assignment.kind = kind(for: kinds[desired].need.including(earlier))
+            }
         }
         if assignment.assigned == nil, assignment.condition == nil {
             jobs[job].assignments.remove(host)

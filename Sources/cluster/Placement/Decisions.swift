@@ -25,7 +25,9 @@ extension Placement {
             settle(job, at: now, &decisions)
         }
         settled = []
-        while let job = dirty.pop() { batch.push(job, priority: priority(of: job)) }
+        while let job = dirty.pop() {
+            batch.push(job, priority: jobs[job].kind.map { kinds[$0].need.priority } ?? 0)
+        }
         swap(&batch, &dirty)
         due = min(alarms.next, nextBalance, hasWaiters ? review : .never)
         let isFreed = hasWaiters && !freed.isEmpty
@@ -434,9 +436,5 @@ extension Placement {
         guard jobs[job].verdict != reason else { return }
         jobs[job].verdict = reason
         decisions.append(.explain(jobs[job].name.description, reason))
-    }
-
-    private mutating func priority(of job: Int) -> Int {
-        jobs[job].kind.map { kinds[$0].need.priority } ?? 0
     }
 }

@@ -17,16 +17,15 @@ extension Placement {
         introduce(file?.conflicts ?? [])
         if let assignment = jobs[job].assignments[on: host] { put(assignment, of: job) }
     }
+}
 
-    /// The kind by which the desired unit file counts on the machine.
-    mutating func kind(of job: Int, on host: Int) -> Int32? {
-        guard !heldBack.isEmpty, let kind = jobs[job].kind,
-            let earlier = heldBack[HeldBackKey(job: job, host: host)]
-        else { return jobs[job].kind }
-        var need = kinds[kind].need
-        need.ports += earlier.ports.filter { !need.ports.contains($0) }
-        need.conflicts += earlier.conflicts.filter { !need.conflicts.contains($0) }
-        return self.kind(for: need)
+extension Need {
+    /// What the desired unit file needs on a machine that still has the earlier one.
+    func including(_ earlier: UnitSpec) -> Need {
+        var need = self
+        need.ports += earlier.ports.filter { !ports.contains($0) }
+        need.conflicts += earlier.conflicts.filter { !conflicts.contains($0) }
+        return need
     }
 }
 

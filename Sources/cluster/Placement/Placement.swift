@@ -212,8 +212,7 @@ package struct Placement: Equatable, Sendable {
         let family = place(ofFamily: name)
         let old = families[family].count
         families[family].desired = desired
-        families[family].isTooCostly =
-            desired.map { Placement.isTooCostly($0.unitSpec, name) } ?? false
+        families[family].isTooCostly = desired?.unitSpec.isTooCostly(as: name) ?? false
         for number in 1..<(max(old, families[family].count) + 1) {
             let instance = name.instance(number)
             let job = places[instance.description].map { Int($0) }
@@ -224,12 +223,6 @@ package struct Placement: Equatable, Sendable {
                 drop(job)
             }
         }
-    }
-
-    /// Only a template that was stored without the checks of `UnitCost` can be.
-    private static func isTooCostly(_ spec: UnitSpec, _ name: UnitName) -> Bool {
-        spec.variesByInstance
-            && (try? UnitCost.checkPlacement(spec, of: name, instances: spec.count ?? 0)) == nil
     }
 
     /// There is a wish that cannot be read: what was known of it holds, and where nothing was, all stays as it
@@ -380,5 +373,13 @@ package struct Placement: Equatable, Sendable {
             job.assignments[on: host]?.isAssigned == true
                 && job.kind.map { kinds[$0].need.isGlobal } != true
         }.map(\.name).sorted()
+    }
+}
+
+extension UnitSpec {
+    /// Only a template that was stored without the checks of `UnitCost` can be.
+    fileprivate func isTooCostly(as name: UnitName) -> Bool {
+        variesByInstance
+            && (try? UnitCost.checkPlacement(self, of: name, instances: count ?? 0)) == nil
     }
 }
