@@ -296,6 +296,20 @@ extension ControllerHarness {
         #expect(cluster.bindings.map(\.machineID) == ["second", "second"])
     }
 
+    /// No binding shows the earlier ID any more, but the machine ignores an assignment with it.
+    @Test(arguments: ["first", "second"])
+    func anAssignmentIsWrittenAgainIfItNamesAnEarlierID(required: String) throws {
+        var cluster = ControllerHarness()
+        let unit = try UnitName("db")
+        try cluster.inherit("db", on: "m1")
+        cluster.bindings = [VolumeBinding(unit, data, on: "m1", machineID: "second")]
+        try cluster.changeLeader()
+        cluster.controller.set(requiredID: required, of: unit, on: "m1")
+        try cluster.change("m1") { $0.id = "second" }
+        #expect(cluster.starts == (required == "first" ? ["db v1"] : []))
+        #expect(cluster.places("db") == ["m1"])
+    }
+
     @Test func aUnitThatAnEarlierReleaseMovedReturnsToItsData() throws {
         var cluster = ControllerHarness.three()
         try cluster.inherit("db", on: "m2")

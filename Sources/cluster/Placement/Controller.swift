@@ -103,7 +103,8 @@ package struct Controller: Equatable, Sendable {
     package var reboots = RebootLocks()
     /// Decisions for the next plan.
     private var news: [Decision] = []
-    private var machines: [String: Machine] = [:]
+    private(set) var machines: [String: Machine] = [:]
+    var requiredIDs = RequiredIDs()
     /// When what is left on a machine is stopped.
     private var deadlines: [Deadline] = []
 
@@ -137,6 +138,7 @@ package struct Controller: Equatable, Sendable {
         if let machine { reboots.set(name, zone: machine.values(of: "zone").first) }
         deadlines.removeAll { $0.machine == name }
         if deadline != 0, machine != nil { deadlines.append(.init(machine: name, time: deadline)) }
+        if machines[name]?.id != machine?.id { requiredIDs.check(name) }
         machines[name] = machine
         tell(of: name, at: now)
     }
@@ -321,6 +323,7 @@ package struct Controller: Equatable, Sendable {
             case .unbind(let binding): decisions.append(.unbind(binding))
             }
         }
+        releaseIgnored(at: now, &decisions)
         due = min(due, placement.due)
         return decisions
     }
@@ -375,12 +378,17 @@ package struct Controller: Equatable, Sendable {
             }
             let machine = deadline.machine
             for unit in placement.units(toMoveFrom: machine) {
-                placement.set(unit, on: machine, .init(target: nil, revision: 0))
-                strays["\(machine)/\(unit)"] = nil
-                decisions.append(.release(unit.description, from: machine))
+                release(unit, from: machine, &decisions)
             }
         }
         deadlines.removeAll { clock >= $0.time }
+    }
+
+    /// Removes an assignment that placement would keep.
+    mutating func release(_ unit: UnitName, from machine: String, _ decisions: inout [Decision]) {
+        placement.set(unit, on: machine, .init(target: nil, revision: 0))
+        strays["\(machine)/\(unit)"] = nil
+        decisions.append(.release(unit.description, from: machine))
     }
 
     // MARK: Reboots

@@ -88,6 +88,7 @@ struct ClusterState {
         auditor.noteChange(on: machine)
         let target = assignment.flatMap { Placement.Target($0.target) }
         controller.set(unit, on: machine, assignment?.edition, target)
+        controller.set(requiredID: assignment?.machineID ?? "", of: unit, on: machine)
     }
 
     private mutating func setReport(_ report: UnitReport?, of name: String, on machine: String) {
