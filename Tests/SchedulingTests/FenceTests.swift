@@ -1,3 +1,4 @@
+import Records
 import Scheduling
 import Testing
 import Wire
@@ -47,6 +48,28 @@ import Wire
         harness.wait(10)
         harness.reply(.readSecret(unit), .pairs([KeyValue(value: [1])]))
         #expect(harness.takeJobs() == [])
+    }
+
+    /// An agent that restarts in between finds the lock only through the assignment.
+    @Test func aRemovalIsConfirmedOnlyAfterTheLockIsReleased() {
+        var harness = AgentHarness()
+        lock(&harness)
+        arm(&harness)
+        harness.run(unit)
+        harness.assign(unit, "", .gone)
+        harness.run(unit, through: ["deactivating", "inactive"])
+        #expect(harness.calls[.deleteReport(unit)] == nil)
+        harness.reply(.unlock(unit), .done)
+        harness.reply(.deleteReport(unit), .done)
+        #expect(harness.calls[.deleteAssignment(unit)] != nil)
+    }
+
+    @Test func aNewAgentReleasesTheLockOfAnUnconfirmedRemoval() {
+        var harness = AgentHarness(registers: false)
+        harness.register([AgentHarness.pair(unit, Assignment(target: .gone))])
+        #expect(harness.calls[.deleteReport(unit)] == nil)
+        harness.reply(.unlock(unit), .done)
+        #expect(harness.calls[.deleteReport(unit)] != nil)
     }
 
     @Test func aRestoredLeaseIsNotTakenForTheLock() {

@@ -163,7 +163,7 @@ package struct Agent: Core {
         case .claimMachineID: register { $0.handleLease(reply, at: now, &$1) }
         case .renewFenceLease, .grantFenceLease: fence.handleLease(reply, at: now, &effects)
         case .lock(let unit): fence.handleLock(unit, reply, at: now, &effects)
-        case .unlock(let unit): fence.handleUnlock(unit, &effects)
+        case .unlock(let unit): handleUnlock(unit)
         case .readSecret(let unit): handleSecret(reply, of: unit, at: now)
         case .pinImage(let unit): handlePin(reply, of: unit)
         case .deleteReport(let unit) where reply.failure == nil: deleteAssignment(unit)

@@ -13,6 +13,8 @@ struct Assignments {
     var rejected: Set<String> = []
     /// Removals that could not be confirmed to the store, oldest first.
     var retries: [(unit: String, due: Instant)] = []
+    /// Removals that are confirmed when the unit's lock has been released.
+    var awaitingUnlock: Set<String> = []
 
     var nextRetry: Instant { retries.first?.due ?? .never }
 }
@@ -134,7 +136,14 @@ extension Agent {
     // MARK: Removals
 
     /// The report is deleted first: a report without an assignment would look like a stray unit.
+    ///
+    /// The lock goes before both, because only the assignment tells the next agent process that
+    /// there may be one. Other exclusive units would keep its lease alive for ever.
     mutating func confirmRemoval(_ unit: String) {
+        guard !fence.isUnlocking(unit) else {
+            assignments.awaitingUnlock.insert(unit)
+            return
+        }
         let report = SystemKeys.report(of: unit, by: machine)
         effects.append(.store(.call(.deleteReport(unit), .delete(report))))
     }
@@ -160,9 +169,18 @@ extension Agent {
     mutating func retryRemovals(at now: Instant) {
         let ready = assignments.retries.prefix { $0.due <= now }.map(\.unit)
         assignments.retries.removeFirst(ready.count)
-        for unit in ready
-        where reconciler.runtimeOptions(of: unit) == nil && !assignments.rejected.contains(unit) {
-            confirmRemoval(unit)
-        }
+        for unit in ready { resumeRemoval(unit) }
+    }
+
+    mutating func handleUnlock(_ unit: String) {
+        fence.handleUnlock(unit, &effects)
+        if assignments.awaitingUnlock.remove(unit) != nil { resumeRemoval(unit) }
+    }
+
+    /// The unit may have been assigned here again in the meantime.
+    private mutating func resumeRemoval(_ unit: String) {
+        guard reconciler.runtimeOptions(of: unit) == nil, !assignments.rejected.contains(unit)
+        else { return }
+        confirmRemoval(unit)
     }
 }

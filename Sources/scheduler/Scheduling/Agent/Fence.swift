@@ -64,6 +64,8 @@ struct Fence {
         return now <= end
     }
 
+    func isUnlocking(_ unit: String) -> Bool { unlocking.contains(unit) }
+
     // MARK: Claims
 
     mutating func claim(_ unit: String, at now: Instant, _ effects: inout Effects) {
