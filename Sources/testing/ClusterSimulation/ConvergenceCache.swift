@@ -5,7 +5,9 @@ struct ConvergenceCache {
     private var result: String?
 
     mutating func divergence(_ world: World) -> String? {
-        let current = [world.store.changes.count] + world.nodes.map(\.systemd.version)
+        // A new lock changes only the revision.
+        let store = [world.store.changes.count, Int(world.store.revision)]
+        let current = store + world.nodes.map(\.systemd.version)
         if current != versions { (versions, result) = (current, world.checker.divergence(world)) }
         return result
     }

@@ -164,6 +164,11 @@ struct InvariantChecker {
             return "'\(unit)' has an old unit file on \(node.name)"
         }
         if unitSpec.isGlobal { return nil }
+        if unitSpec.isExclusive, world.store.get(SystemKeys.unitLocks + Array(unit.utf8)).isEmpty,
+            running.contains(where: { $0.systemd.units[unit]!.running == desired.text })
+        {
+            return "exclusive '\(unit)' runs without a lock"
+        }
         if unitSpec.isJob, !running.isEmpty { return "job '\(unit)' has not finished" }
         guard running.isEmpty else {
             return running.count == 1 ? nil : "'\(unit)' runs on \(running.map(\.name))"
