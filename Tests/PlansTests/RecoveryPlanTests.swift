@@ -119,7 +119,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
 
     @Test func nothingToRecoverFromIsRefused() {
         #expect(refusal([lost(1), lost(2)]).contains("no member responds"))
-        #expect(refusal([machine(1), lost(2)]).contains("Add --backup"))
+        #expect(refusal([machine(1), lost(2)]).contains("add --backup"))
         #expect(refusal([member(3), Machine(address: "a", answer: .tooOld)]).contains("a release"))
     }
 
@@ -133,7 +133,7 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         }
         #expect(try plan(recovered()).record.id == 7)
         record.finished = true
-        #expect(refusal(recovered()).contains("needs no recovery"))
+        #expect(refusal(recovered()).contains("needs no recovery. What 'n2' accept is lost"))
     }
 
     @Test func aSecondRecoveryStillReplacesTheFirstCluster() throws {

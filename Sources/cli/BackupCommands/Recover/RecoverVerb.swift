@@ -153,8 +153,11 @@ package struct ClusterRecoverVerb: Verb {
         throws(CommandError)
     {
         for line in plan.consequences { session.terminal.printError(TerminalText.escape(line)) }
-        let data = source.map {
-            "the backup at revision \($0.revision), with \(Formatting.count($0.keys, "key"))"
+        let data = source.map { "'\(TerminalText.escape($0.origin))'" }
+        if let source, let data {
+            session.terminal.printError(
+                "The backup \(data) has \(Formatting.count(source.keys, "key")) at revision \(source.revision)."
+            )
         }
         let name = TerminalText.escape(plan.machine.name)
         try session.confirm(yes, "make a new cluster on '\(name)' from \(data ?? "its data")")
@@ -190,7 +193,7 @@ package struct ClusterRecoverVerb: Verb {
                 : "To replace the members at \(missing.joined(separator: ", ")), boot blank machines "
                     + "with member.yaml.",
             paused.isEmpty ? nil : ReleaseRollout.pauseNotice,
-            "Run 'martlet health' to see how the applications are.",
+            "Run 'martlet health' in a minute: until their leases end, lost machines count as online.",
         ]
         session.print(
             Rendering.object([
