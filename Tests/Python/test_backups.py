@@ -12,7 +12,7 @@ import sys
 
 import s3_stand_in
 from backup_sites import PLAIN, PROCESSES, Site, aged, assert_restores, check_bucket, init, martlet, offline_names
-from harness import collect, run_tests, scratch_folder, select
+from harness import collect, run_tests, scratch_folder, select, slow
 from test_start import mounted
 
 
@@ -58,6 +58,7 @@ def test_a_plain_backup_and_the_directory_restore_the_secrets(folder):
     assert "load-key" in martlet("store", "restore", backup, "--data-dir", f"{folder}/x", "--config", foreign).stderr
 
 
+@slow
 def test_earlier_ca_keys_open_earlier_backups(folder):
     cluster, rotated = init(folder), init(folder, "rotated")
     site = Site(folder, cluster).start().fill()
@@ -71,6 +72,7 @@ def test_earlier_ca_keys_open_earlier_backups(folder):
     assert site.run()["taken"] and backup.exists() and site.problems() == {}
 
 
+@slow
 def test_an_empty_new_cluster_leaves_the_lost_one_s_backups_alone(folder):
     cluster, target = init(folder), pathlib.Path(folder, "target")
     lost = Site(folder, cluster).start().fill()

@@ -183,6 +183,7 @@ def the_survivor_has_everything_only_in_its_log(folder):
     alone.kill()
     run("store", "force-new-cluster", "--data-dir", old.data("m3"), "--yes", "--bump-revision", "1000")
     alone.launch(0)
+    alone.call("status", "--wait", timeout="60s")
     assert alone.call("store", "get", "key").strip() == "value"
     assert json.loads(alone.call("status", "--json"))["revision"] > 1000
     alone.kill()

@@ -120,6 +120,7 @@ def a_checkpoint_that_does_not_fit_raises_the_alarm(folder):
     with_volumes(folder, ["data"], test)
 
 
+@slow
 def a_member_catches_up_with_all_that_the_cluster_takes(folder):
     def test():
         trio = Trio(folder)

@@ -262,6 +262,7 @@ def new_files_are_used_without_a_restart(folder):
     # A user is sent away while it is there, and not let in again.
     watch = subprocess.Popen([martlet, "store", "watch", "a"], env={**os.environ, **env},
                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    until("alice watches", lambda: "1 watcher" in run("status", env=env))
     run("cert", "client", "bob", "--dir", pki)
     run("cert", "revoke", f"{pki}/client-alice.crt", "--dir", pki, "--yes")
     words = ""
