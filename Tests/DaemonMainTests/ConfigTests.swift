@@ -83,7 +83,7 @@ private func parse(_ text: String, _ commandLine: [String] = []) throws -> Sampl
         try withFile(text) { path in
             let joined = try Sample.parse([]).store.settings(clusterFile: path)
             #expect(joined.endpoints == [.host("a", port: 1), .host("b", port: 2)])
-            #expect(joined.certificates?.paths == ["c", "k", "a"])
+            #expect(joined.certificates?.paths == ["c", "k", "a", "a.denied"])
             let own = try Sample.parse(["--store", "c:3"]).store.settings(clusterFile: path)
             #expect(own == StoreSettings(endpoints: [.host("c", port: 3)], certificates: nil))
         }
