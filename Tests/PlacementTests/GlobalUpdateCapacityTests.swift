@@ -39,6 +39,20 @@ import Testing
         #expect(harness.work.contains { $0.key == "m3/large.service" })
     }
 
+    @Test func aFileThatFailedEverywhereReservesNothingOnceItIsReplaced() throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        try harness.want("g", "bad1", "Global=yes\nMemory=5G")
+        try harness.settle()
+        try harness.want("g", "bad2", "Global=yes")
+        try harness.settle()
+        #expect(harness.rollouts["g.service"]?.phase == .stopped)
+
+        try harness.want("large", "v1", "Memory=6G")
+        try harness.settle()
+        #expect(harness.versions == "bad2 v1")
+    }
+
     @Test(arguments: [("Conflicts=a*", ""), ("Ports=80", "Ports=80")], [true, false])
     func theEarlierFileOfAGlobalUnitKeepsOthersAway(
         options: (old: String, other: String), changesLeader: Bool

@@ -347,11 +347,14 @@ package struct Controller: Equatable, Sendable {
         }
     }
 
-    /// The options of `text`, and of every other unit file that the unit still has on some machine.
-    /// After an update that was replaced before it finished, there are several.
+    /// The options of `text`, and of every unit file that a global unit keeps on a machine that waits
+    /// for its turn. After an update that was replaced before it finished, there are several.
     func outdatedSpecs(of unit: UnitName, including text: String) -> [UnitSpec] {
         var seen: Set<UInt64> = []
-        let editions = placement.statuses(of: unit).compactMap { strays["\($0.machine)/\(unit)"] }
+        let waiting = placement.statuses(of: unit).filter {
+            isKept(unit.description, on: $0.machine)
+        }
+        let editions = waiting.compactMap { strays["\($0.machine)/\(unit)"] }
         let texts = [text] + editions.filter { seen.insert($0.hash).inserted }.map(\.text)
         return texts.map { text in
             var faults: [UnitFault] = []
