@@ -53,6 +53,24 @@ import Testing
         #expect(harness.versions == "bad2 v1")
     }
 
+    /// m2 never got v2, and runs v1 until v3 is up on m1.
+    @Test func aUnitThatStopsBeingGlobalKeepsTheCapacityOfItsEarlierFile() throws {
+        var harness = ControllerHarness()
+        harness.add("m1", "m2")
+        try harness.want("g", "v1", "Global=yes\nMemory=5G")
+        try harness.settle()
+        try harness.want("g", "v2", "Global=yes\nUpdate=canary=1")
+        try harness.settle()
+        harness.isSlow = true
+        try harness.want("g", "v3", "MachineID=m1")
+        try harness.settle()
+        #expect(harness.versions == "v3 v1")
+
+        try harness.want("large", "v1", "Memory=6G\nMachineID=m2")
+        try harness.settle()
+        #expect(!harness.work.contains { $0.key == "m2/large.service" })
+    }
+
     @Test(arguments: [("Conflicts=a*", ""), ("Ports=80", "Ports=80")], [true, false])
     func theEarlierFileOfAGlobalUnitKeepsOthersAway(
         options: (old: String, other: String), changesLeader: Bool

@@ -58,7 +58,7 @@ extension Controller {
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
         for member in members(of: name, unitSpec.count) {
-            noteStrays(member, desired.edition, old)
+            noteStrays(member, desired.edition, old, isGlobal: unitSpec.isGlobal)
             for assignment in assignments(of: member, isGlobal: unitSpec.isGlobal, old) {
                 let label = unitSpec.isGlobal ? assignment.machine : member.description
                 let its = running(member, assignment, old)
@@ -162,11 +162,18 @@ extension Controller {
     }
 
     /// Wherever it is by another text than the new one, that is known until it has gone there.
-    private mutating func noteStrays(_ unit: UnitName, _ new: Edition, _ old: Edition?) {
+    private mutating func noteStrays(
+        _ unit: UnitName, _ new: Edition, _ old: Edition?, isGlobal: Bool
+    ) {
         for assignment in placement.statuses(of: unit) where assignment.assigned?.target == .running
         {
             let its = running(unit, assignment, old)
             strays["\(assignment.machine)/\(unit)"] = its == new ? nil : its
+            guard !isGlobal, let its, its.revision(.running) != assignment.assigned?.revision
+            else { continue }
+            // The unit was global, and placement counts a file as assigned that was held back here.
+            take(unit, on: assignment.machine, its)
+            placement.set(unit, on: assignment.machine, runsBy: UnitSpec(its.text, of: unit))
         }
     }
 
