@@ -170,6 +170,12 @@ struct InvariantChecker {
             return "exclusive '\(unit)' runs without a lock"
         }
         if unitSpec.isJob, !running.isEmpty { return "job '\(unit)' has not finished" }
+        // It was global, and its copies stay until the new file is up on one machine.
+        let isStillGlobal = running.allSatisfy { node in
+            let text = node.systemd.units[unit]!.running ?? ""
+            return world.unitSpec(text, of: name)?.isGlobal == true
+        }
+        if running.count > 1, isStillGlobal, isHeldBack(name, view) { return nil }
         guard running.isEmpty else {
             return running.count == 1 ? nil : "'\(unit)' runs on \(running.map(\.name))"
         }
