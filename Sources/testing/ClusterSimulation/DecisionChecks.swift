@@ -16,11 +16,11 @@ extension LeaderView {
             if case .noteRun(let job, let run) = decision { check(run, of: job, world) }
             apply(decision)
         }
-        for decision in decisions {
+        for (index, decision) in decisions.enumerated() {
             switch decision {
             case .assign(let unit, let machine, let edition, _):
                 if !before.places(unit).contains(machine) {
-                    check(unit, to: machine, edition, before, world)
+                    check(unit, to: machine, edition, before, after: decisions[..<index], world)
                 }
             case .release(let unit, let machine):
                 check(unit, from: machine, before, world, at: time)
@@ -45,7 +45,7 @@ extension LeaderView {
 
     private func check(
         _ unit: String, to machine: String, _ edition: Controller.Edition, _ before: LeaderView,
-        _ world: World
+        after earlier: ArraySlice<Controller.Decision>, _ world: World
     ) {
         let name = try! UnitName(unit)
         guard let unitSpec = world.unitSpec(edition.text, of: name),
@@ -55,7 +55,14 @@ extension LeaderView {
             return world.fail("'\(unit)' is assigned to \(machine) after it finished")
         }
         if let obstacle = obstacle(name, unitSpec, on: machine, world) {
-            world.fail("'\(unit)' is assigned to \(machine), but \(obstacle)")
+            // Later in the plan, another unit's new file may take the room of units that are being
+            // removed. This unit must fit at its turn, and also once those have gone.
+            var atItsTurn = before
+            for decision in earlier { atItsTurn.apply(decision) }
+            let fits = [atItsTurn, withRemovalsConfirmed(on: machine)].allSatisfy {
+                $0.obstacle(name, unitSpec, on: machine, world) == nil
+            }
+            if !fits { world.fail("'\(unit)' is assigned to \(machine), but \(obstacle)") }
         }
         let others = before.places(unit).filter { $0 != machine && before.machine($0) != nil }
         if unitSpec.isExclusive, !others.isEmpty {

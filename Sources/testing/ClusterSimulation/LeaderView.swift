@@ -281,6 +281,15 @@ struct LeaderView {
         return view
     }
 
+    /// The view once the machine has confirmed all of its removals.
+    func withRemovalsConfirmed(on machine: String) -> LeaderView {
+        var view = self
+        for unit in residents[machine] ?? [] where assignment(unit, on: machine)?.target == .gone {
+            view.set(unit, on: machine, nil)
+        }
+        return view
+    }
+
     /// A conflict over ports, names or capacity, regardless of cordons and labels.
     func shortage(
         _ unit: UnitName, _ unitSpec: UnitSpec, on machine: Machine, _ world: World
