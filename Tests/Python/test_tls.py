@@ -265,6 +265,7 @@ def new_files_are_used_without_a_restart(folder):
     until("alice watches", lambda: "1 watcher" in run("status", env=env))
     run("cert", "client", "bob", "--dir", pki)
     run("cert", "revoke", f"{pki}/client-alice.crt", "--dir", pki, "--yes")
+    member.says("your certificate was revoked")
     words = ""
 
     def is_refused():
@@ -275,7 +276,6 @@ def new_files_are_used_without_a_restart(folder):
         return "our certificate was revoked" in words
 
     until("alice is refused", is_refused)
-    member.says("your certificate was revoked")
     watch.kill()
     watch.wait()
     run("status", env=environment(pki, [client], "bob"))
