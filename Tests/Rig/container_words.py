@@ -65,7 +65,8 @@ def test_a_job_runs_nothing_on_the_machine():
 
 def test_a_job_logs_each_line_once():
     def logged(unit):
-        return martlet("unit", "journal", unit).stdout
+        # systemd logs a line for each process that it still has to kill.
+        return martlet("unit", "journal", unit, "--lines", "1000").stdout
 
     job = "[X-Martlet]\nJob=yes\nRetry=0"
     martlet("unit", "start", quadlet("report", f'Exec=sh -c "echo to-$$((1+1)); echo to-$$((1+2)) >&2"\n{job}'))
