@@ -86,6 +86,7 @@ def test_two_members_are_lost_and_the_command_is_interrupted():
 
 @slow
 def test_all_members_are_lost():
+    martlet("backup", "create")
     running, file = process(), backup("all.backup")
     martlet("store", "put", "later", "yes")
     add("n5", (DIRECTORY / "worker.yaml").read_text())
@@ -96,6 +97,7 @@ def test_all_members_are_lost():
     assert recover("--backup", file)["members"] == MEMBERS
     await_whole(MACHINES)
     assert (get("kept"), get("later"), process()) == ("yes", "", running)
+    assert "store-" not in martlet("backup", "list").stdout, "the members' backups are lost with them"
     martlet("unit", "restart", "steady.service")
     assert sh("n4", "cat /run/credentials/steady.service/password") == "correct horse"
 
@@ -127,7 +129,7 @@ def test_a_failure_on_the_member_is_undone():
 
 @slow
 def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
-    running, file = process(), backup("overwrite.backup")
+    running, file, revision = process(), FOLDER / "all.backup", query("status")["revision"]
     martlet("store", "delete", "kept")
     words = command("cluster", "recover", DIRECTORY, "--yes", "--overwrite", "--backup", file)
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as recovery:
@@ -138,6 +140,7 @@ def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
     assert recovery.returncode == 0, errors
     await_whole(MACHINES)
     assert (get("kept"), process()) == ("yes", running)
+    assert query("status")["revision"] > revision + 10**9, "the backup is from before other recoveries"
 
 
 if __name__ == "__main__":
