@@ -104,6 +104,7 @@ def test_all_members_are_lost():
 
 @slow
 def test_members_that_return_join_the_new_cluster():
+    backup("older.backup")
     for name in ("n1", "n2"):
         rig("crash", name)
     until("n3 has no leader", lambda: "no leader" in martlet("status", code=1).stdout)
@@ -129,7 +130,7 @@ def test_a_failure_on_the_member_is_undone():
 
 @slow
 def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
-    running, file, revision = process(), FOLDER / "all.backup", query("status")["revision"]
+    running, file, revision = process(), FOLDER / "older.backup", query("status")["revision"]
     martlet("store", "delete", "kept")
     words = command("cluster", "recover", DIRECTORY, "--yes", "--overwrite", "--backup", file)
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as recovery:
