@@ -13,7 +13,7 @@ enum Limits {
     static let certificateDays = 365
     /// Between two looks of `cluster rotate-ca`, and until it says why a machine may be late.
     static let rotationInterval = Instant.Span.milliseconds(500)
-    static let rotationPatience = Instant.Span.seconds(5)
+    static let rotationDelay = Instant.Span.seconds(5)
     /// How long it keeps trying while the store does not respond.
     static let rotationOutage = Instant.Span.seconds(60)
     /// Between two looks of `health --watch` and `--wait`.

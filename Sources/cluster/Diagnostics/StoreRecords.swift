@@ -53,7 +53,7 @@ package struct StoreRecords {
                 (try? JSON(parsing: pair.value))?["addresses"]?.items?.compactMap(\.text)
         } else if let record = ClusterRecord(key: pair.key, value: pair.value) {
             view.apply(record)
-            if case .unit(_, let wish?) = record { redactor.learn(unitFile: wish.text) }
+            if case .unit(_, let desired?) = record { redactor.learn(unitFile: desired.text) }
             if case .assignment(_, _, let work?) = record { redactor.learn(unitFile: work.text) }
             if case .rollingUpdate(_, let update?) = record {
                 redactor.learn(unitFile: update.before)
@@ -75,8 +75,9 @@ package struct StoreRecords {
         bundle.add("cluster/units.jsonl", lines: ClusterSummary.units(view))
         bundle.add("cluster/volumes.jsonl", lines: ClusterSummary.volumes(view))
         bundle.add("cluster/events.jsonl", lines: events.sorted { $0.time < $1.time }.map(\.json))
-        for (name, wish) in view.desiredStates.sorted(by: { $0.key < $1.key }) {
-            bundle.add("cluster/units/\(name)", Array(VisibleSettings.text(ofUnit: wish.text).utf8))
+        for (name, desired) in view.desiredStates.sorted(by: { $0.key < $1.key }) {
+            bundle.add(
+                "cluster/units/\(name)", Array(VisibleSettings.text(ofUnit: desired.text).utf8))
         }
         let reasons = Dictionary(grouping: failures, by: \.reason).sorted { $0.key < $1.key }
         for (reason, failed) in reasons {

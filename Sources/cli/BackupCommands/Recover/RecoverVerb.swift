@@ -1,7 +1,7 @@
 package import ArgumentParser
 internal import Base
-internal import Client
 internal import ClusterModel
+internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Plans
@@ -180,10 +180,8 @@ package struct ClusterRecoverVerb: Verb {
 
     private func report(_ members: [String], _ missing: [String], _ session: CommandContext) {
         let paused = RolloutKind.allCases.filter { kind in
-            let found: RangeResponse? = try? session.call("read the rollout") {
-                $0.range(RangeRequest(key: kind.key), session.retryPolicy, then: $1)
-            }
-            return found?.kvs.first.map { ReleaseRollout.isUnderWay($0.value) } ?? false
+            let found = try? session.readKey(kind.key, "read the rollout")
+            return found.map { ReleaseRollout.isUnderWay($0.value) } ?? false
         }
         let lines = [
             "recovered the store, with \(Formatting.count(members.count, "member")): "

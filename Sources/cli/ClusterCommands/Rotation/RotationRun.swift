@@ -183,7 +183,7 @@ final class RotationRun {
             }
         }
         let isOver = Loop.clock >= deadline
-        if isOver || Loop.clock.since(waiting?.since ?? Loop.clock) >= Limits.rotationPatience {
+        if isOver || Loop.clock.since(waiting?.since ?? Loop.clock) >= Limits.rotationDelay {
             for laggard in laggards {
                 say("'\(laggard.name)': \(laggard.advice)")
             }
@@ -202,7 +202,7 @@ final class RotationRun {
             keyring: try session.keyring())
         defer { channel.close() }
         var outcome: CallFailure??
-        channel.call(.joinNewCa, timeout: Limits.rotationPatience) {
+        channel.call(.joinNewCa, timeout: Limits.rotationDelay) {
             JoinNewCaRequest(key: key.pem).encode(into: &$0)
         } then: { failure, _ in
             outcome = .some(failure)
