@@ -22,10 +22,10 @@ enum ClusterSummary {
             ("version", .string(status.version)),
             ("cluster", .string(Hex.id(status.header?.clusterID ?? 0))),
             ("leader", .string(Hex.id(status.leaderID))),
-            ("term", number(status.header?.raftTerm ?? 0)),
-            ("revision", number(status.header?.revision ?? 0)),
-            ("commit_index", number(status.commitIndex)),
-            ("applied_index", number(status.appliedIndex)), ("alarms", number(status.alarms)),
+            ("term", .count(status.header?.raftTerm ?? 0)),
+            ("revision", .count(status.header?.revision ?? 0)),
+            ("commit_index", .count(status.commitIndex)),
+            ("applied_index", .count(status.appliedIndex)), ("alarms", .count(status.alarms)),
         ]
     }
 
@@ -39,7 +39,7 @@ enum ClusterSummary {
                 ("address", text(record?.address)), ("version", text(record?.version)),
                 ("release", text(view.updateRecords[name]?.version)),
                 ("staged_release", text(view.updateRecords[name]?.staged)),
-                ("millicores", number(record?.cpu ?? 0)), ("memory", number(record?.memory ?? 0)),
+                ("millicores", .count(record?.cpu ?? 0)), ("memory", .count(record?.memory ?? 0)),
                 ("labels", .array(labels.map { .string("\($0.name)=\($0.value)") })),
                 ("cordoned", .bool(mark?.cordoned == true)),
                 ("draining", .bool(mark?.draining == true)),
@@ -67,7 +67,7 @@ enum ClusterSummary {
             ("assigned", text(location.assignment.map { "\($0.target)" })),
             ("state", text(report.map { "\($0.active)/\($0.sub)" })),
             ("health", text(report.map { "\($0.health)" })),
-            ("restarts", number(report?.automaticRestarts ?? 0)),
+            ("restarts", .count(report?.automaticRestarts ?? 0)),
             ("trouble", text(report?.trouble)), ("failure", text(report?.failure)),
         ])
     }
@@ -85,7 +85,4 @@ enum ClusterSummary {
 
     private static func object(_ fields: Fields) -> JSON { .object(fields.map { .init($0, $1) }) }
     private static func text(_ text: String?) -> JSON { text.map(JSON.string) ?? .null }
-    private static func number(_ number: some BinaryInteger) -> JSON {
-        .integer(Int64(clamping: number))
-    }
 }
