@@ -15,7 +15,19 @@ import subprocess
 from browser import Browser, curl
 from image_nodes import main, node, rig, slow, until, write
 from nodes import RIG
-from releases import FOLDER, MARTLET, bundle, cluster, command, configure, delta, fail_trial_boots, martlet, query
+from releases import (
+    FOLDER,
+    MARTLET,
+    bundle,
+    cluster,
+    command,
+    configure,
+    delta,
+    fail_trial_boots,
+    leadership,
+    martlet,
+    query,
+)
 
 URL = "http://127.0.0.1:2389/"
 SECURE_URL = "https://10.99.0.1:2389/"
@@ -250,7 +262,7 @@ def test_a_rollout_is_followed_to_its_end():
 def test_a_crashed_machine_turns_red():
     page = browser()
     page.click("Overview", "nav")
-    victim = query("status")["leader_name"]
+    victim, _ = leadership()
 
     def losses():
         return martlet("events", "--machine", victim, "-n", "1000").stdout.count("went offline")

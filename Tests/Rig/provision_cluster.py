@@ -5,7 +5,7 @@ import subprocess
 
 from image_nodes import add, boot_id, main, node, rig, slow, until, write
 from nodes import rig_folder
-from releases import FOLDER, cluster, command, martlet, query, sh
+from releases import FOLDER, cluster, command, leadership, martlet, query, sh
 from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
@@ -71,11 +71,13 @@ def join_state(name):
 def test_a_change_goes_to_one_machine_at_a_time():
     planned = martlet("provision", "plan", site("one"), "--machines", "n4").stdout
     assert "+one" in planned and "n4: write /etc/site" in planned and "1 wave, about" in planned
-    leader = query("status")["leader_name"]
-    lines = apply(site("one"), "all", "--json").stdout.splitlines()
-    assert [(row["machine"], row["state"]) for row in map(json.loads, lines)] == [
-        (name, "done") for name in ("n4", *sorted({"n1", "n2", "n3"} - {leader}), leader)
-    ]
+    leader, term = leadership()
+    rows = [json.loads(line) for line in apply(site("one"), "all", "--json").stdout.splitlines()]
+    first, *members = (row["machine"] for row in rows)
+    assert (first, sorted(members), {row["state"] for row in rows}) == ("n4", ["n1", "n2", "n3"], {"done"}), rows
+    # A busy host can cause an election, and the rollout then leaves the new leader for the end.
+    if leadership() == (leader, term):
+        assert members == [*sorted(set(members) - {leader}), leader], (leader, rows)
     assert sites() == ["one"] * 4 and query("secret", "list") == []
     assert martlet("provision", "apply", site("one"), "--machines", "n*,!n2").stdout.count("nothing to change") == 3
     until(

@@ -64,6 +64,16 @@ def query(*words):
     return json.loads(martlet(*words, "--json", code=None).stdout or "null")
 
 
+def leadership():
+    """The store's leader and its term. It waits for the end of an election."""
+
+    def question():
+        status = query("status") or {}
+        return status.get("leader_name") and (status["leader_name"], status["term"])
+
+    return until("the store has a leader", question)
+
+
 def sh(name, script):
     return node(name, "sh", "-ec", script).stdout.strip()
 

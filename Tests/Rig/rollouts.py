@@ -16,6 +16,7 @@ from releases import (
     delta,
     fail_trial_boots,
     history,
+    leadership,
     martlet,
     query,
     sh,
@@ -104,7 +105,8 @@ def reboots(name):
 
 
 def test_the_plan_names_each_blocker():
-    assert order()[0] == "n4" and order()[-1] == query("status")["leader_name"]
+    assert order()[0] == "n4"
+    until("the leader comes last", lambda: order()[-1] == leadership()[0])
     assert "web@" in plan(code=0) and plan(code=0).count("(canary)") == 2 and "4 waves, about" in plan(code=0)
     start("pinned.service", "[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nMachineID=n2\n")
     martlet("machine", "label", "n3", "disk=ssd")

@@ -17,17 +17,21 @@ struct Cluster {
 
     init(workers: [String] = ["w"]) {
         for name in ["m1", "m2", "m3"] + workers { add(name) }
+        elect(1)
+        view.volumes = []
+        download("abc", on: workers[0])
+    }
+
+    mutating func elect(_ leader: UInt64) {
         view.store = StoreReport(
             (1...3).map { (id: UInt64) in
                 var status = StatusResponse(header: ResponseHeader(clusterID: 1), name: "m\(id)")
-                (status.role, status.leaderID) = (id == 1 ? .leader : .follower, 1)
+                (status.role, status.leaderID) = (id == leader ? .leader : .follower, leader)
                 var member = StoreReport.Member(
                     id: id, name: "m\(id)", response: .status(status, at: ""))
                 (member.peerAddress, member.clientAddresses) = ("m\(id):2380", ["m\(id):2390"])
                 return member
             })
-        view.volumes = []
-        download("abc", on: workers[0])
     }
 
     var now: Instant { .zero + .seconds(time) }

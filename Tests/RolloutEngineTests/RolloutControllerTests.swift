@@ -23,6 +23,17 @@ import Wire
         #expect(cluster.advance() == "complete")
     }
 
+    @Test mutating func aLeaderThatIsElectedMidwayGoesLast() throws {
+        try cluster.start()
+        pass(["a"])
+        #expect(cluster.beginWave() == ["m2"])
+        cluster.elect(3)
+        cluster.reboot()
+        cluster.advance(5)
+        for name in ["b", "c", "m1", "m3"] { pass([name]) }
+        #expect(cluster.advance() == "complete")
+    }
+
     @Test mutating func theNextMachineWaitsForTheLock() throws {
         try cluster.start()
         _ = cluster.beginWave()
