@@ -171,6 +171,9 @@ private let machineCases = [
         let health = MachineHealth(ca: $0.validity(days: 360, of: 3_650))
         $0.view.machines["m1"]?.health = health
     },
+    Case("an unfinished rotation of the CA", "warning ca-rotation-unfinished ca-rotation") {
+        $0.view.apply(SystemKeys.caRotation, Array("trusting".utf8))
+    },
     Case("a short-lived certificate that is renewed is no problem") {
         let health = MachineHealth(certificate: $0.validity(days: 2, of: 3))
         $0.view.machines["m1"]?.health = health

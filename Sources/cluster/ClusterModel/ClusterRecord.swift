@@ -24,6 +24,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case problem(String, ProblemRecord?)
     case webhookStatus(WebhookStatus?)
     case backups(of: String, BackupStatus?)
+    case caRotation(isUnfinished: Bool)
 
     /// `value` is nil for a deleted key. Fails for a key that this version does not know.
     package init?(key: [UInt8], value: [UInt8]?) {
@@ -60,6 +61,7 @@ package enum ClusterRecord: Equatable, Sendable {
     private static func decodeNested(_ key: [UInt8], _ value: [UInt8]?) -> Self? {
         if let kind = RolloutKind(key: key) { return .rollout(kind, .init(stored: value)) }
         if key == SystemKeys.webhookStatus { return .webhookStatus(.init(stored: value)) }
+        if key == SystemKeys.caRotation { return .caRotation(isUnfinished: value != nil) }
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)
                 ? String(decoding: key.dropFirst(prefix.count), as: UTF8.self) : nil

@@ -36,6 +36,7 @@ package struct ClusterView: Equatable, Sendable {
     package var problemRecords: [String: ProblemRecord] = [:]
     package var webhookStatus: WebhookStatus?
     package var backups: [String: BackupStatus] = [:]
+    package private(set) var isRotatingCA = false
     /// Nil unless the members have been asked.
     package var store: StoreReport?
     /// The certificate and the CA of the client that has read this view, if that is not a daemon.
@@ -79,6 +80,7 @@ package struct ClusterView: Equatable, Sendable {
         case .problem(let id, let record): problemRecords[id] = record
         case .webhookStatus(let status): webhookStatus = status
         case .backups(let name, let status): backups[name] = status
+        case .caRotation(let isUnfinished): isRotatingCA = isUnfinished
         }
     }
 
@@ -102,7 +104,7 @@ package struct ClusterView: Equatable, Sendable {
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
         case .health:
             (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
-            backups = [:]
+            (backups, isRotatingCA) = ([:], false)
         }
     }
 

@@ -9,10 +9,18 @@ extension ClusterView {
         }
         let cas = (machines.values.compactMap(\.health) + [clientCertificates].compactMap { $0 })
             .compactMap(\.ca)
-        return ofMachines
-            + [ca(cas.min { $0.notAfter < $1.notAfter }, at: now), client(at: now)].compactMap {
-                $0
-            }
+        let firstToEnd = cas.min { $0.notAfter < $1.notAfter }
+        return ofMachines + [ca(firstToEnd, at: now), rotation, client(at: now)].compactMap { $0 }
+    }
+
+    /// Only the command moves a rotation on, and the old key gives full control until it ends.
+    private var rotation: Finding? {
+        guard isRotatingCA else { return nil }
+        let problem = Problem(
+            "ca-rotation", .caRotationUnfinished, .warning, .init(.cluster, "cluster"),
+            "still trusts its old CA, because the rotation has not finished",
+            run: "martlet cluster rotate-ca")
+        return Finding(problem)
     }
 
     /// A provisioned machine renews its certificate after half of its life, however short that is.

@@ -27,6 +27,7 @@ package struct Problem: Equatable, Sendable {
         case duplicateName = "duplicate-name"
         case duplicateAddress = "duplicate-address"
         case caExpiring = "ca-expiring"
+        case caRotationUnfinished = "ca-rotation-unfinished"
         case certificateExpiring = "certificate-expiring"
         case volumeLost = "volume-lost"
         case rolloutHalted = "rollout-halted"

@@ -26,6 +26,7 @@ package enum SystemKeys {
     package static let nameConflicts = key("health/conflicts/")
     package static let bans = key("health/bans/")
     package static let problems = key("health/problems/")
+    package static let caRotation = key("health/ca-rotation")
     package static let webhookStatus = key("health/webhook")
     package static let webhookURL = key("secrets/.webhook")
     package static let backupStatuses = key("health/backups/")
@@ -52,6 +53,12 @@ package enum SystemKeys {
     package static let changeTexts = key("secrets/.cloud-config.")
     /// Tickets for logs and commands on machines; see proto/machine.proto.
     package static let tickets = key("calls/")
+
+    /// A cluster is empty if it has nothing in these ranges and no v2 key. Martlet's own secrets begin
+    /// with a dot, which sorts before the names of all others.
+    package static let userData: [(from: [UInt8], to: [UInt8])] = [
+        (units, end(of: units)), (users, [0]), (secrets + Array("/".utf8), end(of: secrets)),
+    ]
 
     /// The key of a machine's report on a unit. The unit comes first, so that a namespace is one
     /// range.

@@ -23,9 +23,7 @@ struct LocalStore {
     static func read(_ context: DaemonContext, then done: @escaping (LocalStore?) -> Void) {
         let client = Client(on: context.loop, [socket], software: context.software)
         var store = LocalStore()
-        let ranges = [
-            (SystemKeys.users, [0]), (SystemKeys.units, SystemKeys.end(of: SystemKeys.units)),
-        ]
+        let searches = SystemKeys.userData.map { hasKey($0, client) { store.hasUserData = true } }
         let reads =
             [
                 call({ client.status(of: nil, $0, then: $1) }, use: { store.status = $0 }),
@@ -45,7 +43,7 @@ struct LocalStore {
                     if !$0.nodes.isEmpty { store.hasUserData = true }
                 },
             ]
-        inOrder(reads + ranges.map { hasKey($0, client) { store.hasUserData = true } }) { failure in
+        inOrder(reads + searches) { failure in
             context.loop.nextTurn { client.close() }
             done(failure == nil ? store : nil)
         }

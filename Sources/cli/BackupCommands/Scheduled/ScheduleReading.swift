@@ -36,13 +36,8 @@ extension BackupSchedule {
         return try series(session) ?? drawn
     }
 
-    /// Martlet's own secrets begin with a dot, which sorts before the names of all others.
     private static func isEmpty(_ session: CommandContext) throws(CommandError) -> Bool {
-        let ranges = [
-            (SystemKeys.units, SystemKeys.end(of: SystemKeys.units)), (SystemKeys.users, [0]),
-            (SystemKeys.secrets + Array("/".utf8), SystemKeys.end(of: SystemKeys.secrets)),
-        ]
-        for (start, end) in ranges {
+        for (start, end) in SystemKeys.userData {
             let request = RangeRequest(key: start, rangeEnd: end, limit: 1, keysOnly: true)
             let answer: RangeResponse = try session.call("read the store") {
                 $0.range(request, session.retryPolicy, then: $1)

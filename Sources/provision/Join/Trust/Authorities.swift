@@ -142,11 +142,16 @@ package struct Authorities: Equatable, Sendable {
     package var encoded: [UInt8] { Array(json.line.utf8) }
 
     /// Stores the record in place of the one with that mod revision, and its token unless the store has it.
+    /// An unfinished rotation is also marked among the records of health, which more roles can read.
     package func transaction(replacing revision: Int64) -> TxnRequest {
         let put = PutRequest(key: SystemKeys.authorities, value: encoded)
+        let mark = Operation(
+            operation: phase == .done
+                ? .deleteRange(DeleteRangeRequest(key: SystemKeys.caRotation))
+                : .put(PutRequest(key: SystemKeys.caRotation, value: Array(phase.rawValue.utf8))))
         return TxnRequest(
             compare: [Compare(target: .mod, key: put.key, number: revision)],
-            success: [Operation(operation: .put(put))]
+            success: [Operation(operation: .put(put)), mark]
                 + (token.map { [Operation(operation: .txn($0.creation))] } ?? []))
     }
 }
