@@ -350,7 +350,7 @@ let package = Package(
             [
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
-                "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "Client", "RPC", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/StoreCommands",

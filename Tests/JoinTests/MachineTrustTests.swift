@@ -63,6 +63,33 @@ extension MachineTrust.Stored {
         }
     }
 
+    @Test mutating func aBlankMemberTakesTheCAOfAnUnfinishedRotation() {
+        let blank = cluster.machines[0].trust
+        cluster.run(Rotation(onlyPrepares: true))
+        for record in [cluster.record, cluster.record.reissuing] {
+            #expect(blank.accepting(cluster.current.key, with: record)?.authorities == record)
+            #expect(blank.accepting(cluster.first.key, with: record) == nil)
+        }
+        #expect(blank.accepting(cluster.current.key, with: nil) == nil)
+        cluster.run()
+        #expect(blank.accepting(cluster.current.key, with: cluster.record) == nil)
+    }
+
+    @Test mutating func aCAThatIsSentNeedsTheEndorsementOfTheOnlyTrustedOne() {
+        let original = cluster.record
+        let isTaken = { (trust: MachineTrust, endorser: Issuer) in
+            let (new, key) = Authority.make(
+                generation: 3, after: endorser, RotatingCluster.validity)
+            return trust.accepting(key, with: original.introducing(new)) != nil
+        }
+        #expect(isTaken(cluster.machines[0].trust, cluster.first))
+        #expect(!isTaken(cluster.machines[0].trust, RotatingCluster().first))
+        for onlyPrepares in [true, false] {
+            cluster.run(Rotation(onlyPrepares: onlyPrepares))
+            #expect(!isTaken(cluster.machines[0].trust, cluster.first))
+        }
+    }
+
     @Test mutating func aRecordOfANewerReleaseIsLeftAlone() {
         cluster.run()
         stored.apply(

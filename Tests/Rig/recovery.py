@@ -2,7 +2,7 @@
 
 import subprocess
 
-from disasters import DIRECTORY, MEMBERS, await_blank, await_whole, recover, replace
+from disasters import DIRECTORY, MEMBERS, await_whole, recover, replace
 from image_nodes import add, main, node, rig, slow, until
 from releases import FOLDER, cluster, command, martlet, query, sh
 
@@ -45,6 +45,11 @@ def get(key):
 
 def join_status(name):
     return node(name, "cat", "/var/lib/martlet/provision/join", check=False).stdout
+
+
+def replace_all_members():
+    replace(MEMBERS)
+    until("they have formed an empty cluster", lambda: all("state = joined" in join_status(name) for name in MEMBERS))
 
 
 def test_mistakes_change_nothing():
@@ -92,8 +97,10 @@ def test_all_members_are_lost():
     add("n5", (DIRECTORY / "worker.yaml").read_text())
     MACHINES.append("n5")
     await_whole(MACHINES)
-    replace(MEMBERS)
-    await_blank(MEMBERS)
+    replace_all_members()
+    martlet("secret", "put", "only", FOLDER / "password")
+    assert "--overwrite" in martlet("cluster", "recover", DIRECTORY, "--yes", "--backup", file, code=1).stderr
+    martlet("secret", "remove", "only", "--yes")
     assert recover("--backup", file)["members"] == MEMBERS
     await_whole(MACHINES)
     assert (get("kept"), get("later"), process()) == ("yes", "", running)
@@ -142,6 +149,33 @@ def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
     await_whole(MACHINES)
     assert (get("kept"), process()) == ("yes", running)
     assert query("status")["revision"] > revision + 10**9, "the backup is from before other recoveries"
+
+
+@slow
+def test_all_members_are_lost_at_each_step_of_a_rotation():
+    running, file = process(), backup("unrotated.backup")
+    rotate = ("cluster", "rotate-ca", DIRECTORY, "--yes")
+
+    def is_unfinished():
+        return "ca-rotation-unfinished" in martlet("health", "--json", code=None).stdout
+
+    def lose_and_recover():
+        replace_all_members()
+        assert recover("--backup", file)["members"] == MEMBERS
+        await_whole(MACHINES)
+        until("the rotation is reported", is_unfinished)
+
+    martlet(*rotate, "--prepare")
+    lose_and_recover()
+    martlet(*rotate, "--prepare")
+    rig("crash", "n2")
+    assert "still waiting for n2 to get a new certificate" in martlet(*rotate, "--wait", "20s", code=1).stderr
+    lose_and_recover()
+    martlet(*rotate, "--wait", "2m")
+    await_whole(MACHINES)
+    assert "ca-rotation" not in martlet("health", "--json", "--wait").stdout
+    assert (get("kept"), process()) == ("yes", running)
+    martlet("unit", "exec", "steady.service", "--", "true")
 
 
 if __name__ == "__main__":

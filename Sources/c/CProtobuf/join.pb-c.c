@@ -1200,7 +1200,7 @@ const ProtobufCMessageDescriptor martlet__join__recover_response__descriptor =
   (ProtobufCMessageInit) martlet__join__recover_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_new_ca_request__field_descriptors[1] =
+static const ProtobufCFieldDescriptor martlet__join__join_new_ca_request__field_descriptors[2] =
 {
   {
     "key",
@@ -1214,14 +1214,27 @@ static const ProtobufCFieldDescriptor martlet__join__join_new_ca_request__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "authorities",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinNewCaRequest, authorities),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_new_ca_request__field_indices_by_name[] = {
+  1,   /* field[1] = authorities */
   0,   /* field[0] = key */
 };
 static const ProtobufCIntRange martlet__join__join_new_ca_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 1 }
+  { 0, 2 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_new_ca_request__descriptor =
 {
@@ -1231,7 +1244,7 @@ const ProtobufCMessageDescriptor martlet__join__join_new_ca_request__descriptor 
   "Martlet__Join__JoinNewCaRequest",
   "martlet.join",
   sizeof(Martlet__Join__JoinNewCaRequest),
-  1,
+  2,
   martlet__join__join_new_ca_request__field_descriptors,
   martlet__join__join_new_ca_request__field_indices_by_name,
   1,  martlet__join__join_new_ca_request__number_ranges,

@@ -5,6 +5,8 @@
 /// - `planned` turns the refusal of a plan into the command's error.
 /// - `commit` changes keys that nobody else has changed, and records who asked for it.
 /// - `OperationRunner` waits for an operation of the cluster layer.
+/// - `JoinPortClient` and `RotationFiles` are what a recovery shares with a rotation of the CA.
 ///
-/// Imports: `CommandBase`, `UserOperations`, `Client`, and the libraries that define the records.
-/// Never: a command, `RPC`, `Store`.
+/// Imports: `CommandBase`, `UserOperations`, `Client`, `RPC`, `TLS`, and the libraries that define
+/// the records.
+/// Never: a command, `Store`.

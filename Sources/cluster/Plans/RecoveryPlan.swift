@@ -121,7 +121,7 @@ extension RecoverySurvey {
                 message: "the member at \(old.address) runs a release without this command. See "
                     + "'martlet store force-new-cluster --help' and 'martlet store restore --help'")
         }
-        guard machines.contains(where: { $0.status != nil }) else {
+        guard !isSilent else {
             throw Refusal(
                 message: "no member responds. If all are lost, boot blank machines at their "
                     + "addresses with member.yaml, and add --backup")

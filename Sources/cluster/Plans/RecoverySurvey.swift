@@ -95,6 +95,9 @@ package struct RecoverySurvey: Equatable, Sendable {
 
     package init(_ machines: [Machine]) { self.machines = machines }
 
+    /// Whether no machine has told its status.
+    package var isSilent: Bool { machines.allSatisfy { $0.status == nil } }
+
     /// The IDs of all clusters that the machines belong to, or that those have replaced.
     var clusterIDs: [String] { machines.compactMap(\.clusterID) + replaced }
 

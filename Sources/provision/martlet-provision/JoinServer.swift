@@ -89,7 +89,7 @@ final class JoinServer {
 
     private func acceptKey(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {
         do throws(JoinFailure) {
-            try trust.accept(key: (try? JoinNewCaRequest(decoding: body))?.key ?? [])
+            try trust.accept((try? JoinNewCaRequest(decoding: body)) ?? JoinNewCaRequest())
             answer(connection, header, JoinNewCaResponse())
         } catch {
             fail(connection, header, .notPermitted, error.description)

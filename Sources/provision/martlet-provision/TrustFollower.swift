@@ -60,11 +60,14 @@ final class TrustFollower {
     }
 
     /// Takes the key of the newest CA. Whoever has that key needs no other permission.
-    func accept(key pem: [UInt8]) throws(JoinFailure) {
-        guard let trust = try trust(), let key = try? PrivateKey(pem: pem.span),
-            trust.authorities.newest.issuer(with: key) != nil
+    func accept(_ request: JoinNewCaRequest) throws(JoinFailure) {
+        let (pem, record) = (request.key, Authorities(decoding: request.authorities))
+        guard let key = try? PrivateKey(pem: pem.span),
+            let trust = try trust()?.accepting(key, with: record)
         else { throw .refused("this is not the key of the newest CA that this member knows") }
         try MachineFiles.write(key.pem, to: TrustFiles.nextKey, mode: 0o600)
+        try save(trust)
+        // The key may belong to a record that was saved before.
         try TrustFiles.write(trust)
         onChange()
         check()

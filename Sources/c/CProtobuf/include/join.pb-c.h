@@ -293,10 +293,15 @@ struct  Martlet__Join__JoinNewCaRequest
    * In PEM.
    */
   ProtobufCBinaryData key;
+  /*
+   * The value of that key, for a blank member that replaces one that was lost during the rotation.
+   * The member adopts it if a CA that it trusts has endorsed the new one.
+   */
+  ProtobufCBinaryData authorities;
 };
 #define MARTLET__JOIN__JOIN_NEW_CA_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_new_ca_request__descriptor) \
-    , {0,NULL} }
+    , {0,NULL}, {0,NULL} }
 
 
 struct  Martlet__Join__JoinNewCaResponse

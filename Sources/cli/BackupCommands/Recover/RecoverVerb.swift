@@ -61,6 +61,7 @@ package struct ClusterRecoverVerb: Verb {
             return try RecoveryBackup(what, folder: dir, context: session)
         }
         defer { source?.discard() }
+        if source != nil, let dir { try client.passOnNewCA(RotationFiles(in: dir)) }
         var (plan, survey) = try plan(source, client, session)
         if plan.isUnderWay {
             session.note("following the recovery that began on '\(plan.record.machine)'")

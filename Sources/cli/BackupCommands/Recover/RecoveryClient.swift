@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
 internal import Join
@@ -7,10 +8,10 @@ internal import RPC
 internal import TLS
 internal import Wire
 
-/// Calls the members' join ports, which respond without a quorum.
+/// The calls of a recovery to the members.
 final class RecoveryClient {
     private let session: CommandContext
-    private let keyring: Keyring
+    private let ports: JoinPortClient
     private var hosts: [String]
 
     init(_ session: CommandContext) throws(CommandError) {
@@ -22,7 +23,22 @@ final class RecoveryClient {
                 "a recovery needs the members' addresses and the certificate of 'root'. Name the "
                     + "directory from 'martlet cluster init'")
         }
-        self.keyring = keyring
+        ports = JoinPortClient(session, keyring)
+    }
+
+    /// Blank members refuse the certificate of 'root' until they have the CA of an unfinished rotation.
+    /// If any member responds, they learn that CA from it instead.
+    func passOnNewCA(_ files: RotationFiles) throws(CommandError) {
+        guard let (authorities, request) = try files.load(), try survey().isSilent,
+            let anonymous = try? TLSContext(
+                certifiedKey: nil, authorities: authorities.trusted.map(\.certificate))
+        else { return }
+        let failures = JoinPortClient(session, Keyring(anonymous))
+            .send(request, to: hosts, Limits.survey)
+        for (host, failure) in zip(hosts, failures) {
+            let what = "\(host) the CA of the unfinished rotation"
+            session.note(failure.map { "cannot give \(what): \($0)".printable } ?? "gave \(what)")
+        }
     }
 
     /// Asks the members in the config file, and those that these know.
@@ -30,7 +46,7 @@ final class RecoveryClient {
         var machines: [RecoverySurvey.Machine] = []
         while machines.count < hosts.count {
             let asked = Array(hosts[machines.count...])
-            let outcomes: [Result<RecoveryStatusResponse, CallFailure>] = call(
+            let outcomes: [Result<RecoveryStatusResponse, CallFailure>] = ports.call(
                 .recoveryStatus, RecoveryStatusRequest(), asked, Limits.survey)
             for (host, outcome) in zip(asked, outcomes) {
                 machines.append(.init(address: host, answer: try answer(outcome, from: host)))
@@ -42,7 +58,8 @@ final class RecoveryClient {
     }
 
     func send(_ request: RecoverRequest, to host: String) throws(CallFailure) {
-        let _: RecoverResponse = try call(.recover, request, [host], Limits.recoveryCall)[0].get()
+        let _: RecoverResponse = try ports.call(.recover, request, [host], Limits.recoveryCall)[0]
+            .get()
     }
 
     func upload(_ path: String, for id: UInt64, to host: String) throws(CommandError) {
@@ -73,35 +90,5 @@ final class RecoveryClient {
             throw .failed("the member at \(host) refused: \(failure)")
         case .failure(let failure): return .unreachable(failure.message)
         }
-    }
-
-    /// Sends the request to all hosts at once.
-    private func call<Answer: WireMessage>(
-        _ method: Method, _ request: some WireMessage, _ hosts: [String], _ timeout: Instant.Span
-    ) -> [Result<Answer, CallFailure>] {
-        let silence = CallFailure(.deadline, .deadlineExceeded, "no response", mayHaveRun: true)
-        var outcomes = [Result<Answer, CallFailure>](
-            repeating: .failure(silence), count: hosts.count)
-        var open = hosts.count
-        let channels = hosts.enumerated().map { index, host in
-            let channel = Channel(
-                on: session.loop, to: .host(host, port: Join.port),
-                Settings(software: "martlet/\(Program.version)"),
-                generator: SeededGenerator(seed: Loop.seed(), name: "recover"), keyring: keyring)
-            channel.call(method, timeout: timeout) {
-                request.encode(into: &$0)
-            } then: { failure, body in
-                open -= 1
-                if let failure {
-                    outcomes[index] = .failure(failure)
-                } else if let answer = try? Answer(decoding: body) {
-                    outcomes[index] = .success(answer)
-                }
-            }
-            return channel
-        }
-        _ = session.loop.run(for: timeout) { open == 0 }
-        for channel in channels { channel.close() }
-        return outcomes
     }
 }

@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterQueries
 internal import CommandBase
 internal import Daemon
 internal import Join
@@ -6,8 +7,7 @@ internal import TLS
 
 /// The directory of `martlet cluster init`, as a rotation changes it. Every change can be repeated.
 ///
-/// pki/next.key exists from the start of a rotation to its end. pki/previous keeps the earlier CAs' keys,
-/// because the backups of their time are encrypted with them.
+/// pki/previous keeps the earlier CAs' keys, because the backups of their time are encrypted with them.
 struct ClusterFolder {
     let path: String
     /// The config file that `cluster init` may have installed.
@@ -20,8 +20,8 @@ struct ClusterFolder {
             ca: "\(pki)/ca.crt", certificate: "\(pki)/client-root.crt",
             key: "\(pki)/client-root.key")
     }
+    var rotation: RotationFiles { RotationFiles(in: path) }
     private var caKey: String { "\(pki)/ca.key" }
-    private var nextKey: String { "\(pki)/next.key" }
     private var previous: String { "\(pki)/previous" }
 
     /// The CA that `martlet cert` issues with.
@@ -36,8 +36,8 @@ struct ClusterFolder {
 
     /// Nil if the file does not exist.
     func next() throws(CommandError) -> PrivateKey? {
-        guard Descriptor.exists(nextKey) else { return nil }
-        return try ClusterFolder.key(at: nextKey)
+        guard Descriptor.exists(rotation.key) else { return nil }
+        return try ClusterFolder.key(at: rotation.key)
     }
 
     /// The CA with its key, if the folder has that.
@@ -47,10 +47,8 @@ struct ClusterFolder {
     }
 
     func save(next key: PrivateKey) throws(CommandError) {
-        try Descriptor.replace(nextKey, key.pem, mode: 0o600)
+        try Descriptor.replace(rotation.key, key.pem, mode: 0o600)
     }
-
-    func finish() { Descriptor.remove(nextKey) }
 
     private static func key(at path: String) throws(CommandError) -> PrivateKey {
         let text = try Descriptor.readAll(path: path)

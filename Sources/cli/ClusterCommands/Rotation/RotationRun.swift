@@ -42,16 +42,19 @@ final class RotationRun {
             case .introduce(let generation): try introduce(generation, seen.authorities)
             case .wait(let laggards): try wait(for: laggards, seen.authorities, until: deadline)
             case .switchCredentials:
+                try folder.rotation.save(seen.authorities)
                 try folder.switchCredentials(to: try newIssuer(seen.authorities), seen.authorities)
                 session.close()
                 session = connect()
-            case .store(let next): store(next)
+            case .store(let next):
+                try folder.rotation.save(seen.authorities)
+                store(next)
             case .rewriteFolder:
                 unchangedConfigs = try folder.rewrite(
                     for: try newIssuer(seen.authorities), seen.authorities)
             case .pause: return seen.authorities
             case .finish:
-                folder.finish()
+                folder.rotation.remove()
                 return seen.authorities
             case .refuse(let why): throw .failed("cannot rotate the CA: \(why.printable)")
             }
@@ -195,20 +198,9 @@ final class RotationRun {
     }
 
     private func send(_ key: PrivateKey, to member: String, at host: String) throws(CommandError) {
-        let channel = Channel(
-            on: session.loop, to: .host(host, port: Join.port),
-            Settings(software: "martlet/\(Program.version)"),
-            generator: SeededGenerator(seed: Loop.seed(), name: "rotate"),
-            keyring: try session.keyring())
-        defer { channel.close() }
-        var outcome: CallFailure??
-        channel.call(.joinNewCa, timeout: Limits.rotationDelay) {
-            JoinNewCaRequest(key: key.pem).encode(into: &$0)
-        } then: { failure, _ in
-            outcome = .some(failure)
-        }
-        _ = session.loop.run(for: Limits.rotationOutage) { outcome != nil }
-        if let failure = outcome ?? nil {
+        let failures = JoinPortClient(session, try session.keyring())
+            .send(JoinNewCaRequest(key: key.pem), to: [host], Limits.rotationDelay)
+        if let failure = failures[0] {
             say("cannot give '\(member)' the new CA's key: \(failure.message); retrying")
         }
     }

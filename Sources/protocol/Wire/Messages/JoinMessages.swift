@@ -585,11 +585,16 @@ extension RecoverResponse: @unsafe Packed {
 package struct JoinNewCaRequest: WireMessage {
     /// In PEM.
     package var key: [UInt8]
+    /// The value of that key, for a blank member that replaces one that was lost during the
+    /// rotation.
+    /// The member adopts it if a CA that it trusts has endorsed the new one.
+    package var authorities: [UInt8]
 
     package init() { self.init(key: []) }
 
-    package init(key: [UInt8] = []) {
+    package init(key: [UInt8] = [], authorities: [UInt8] = []) {
         self.key = key
+        self.authorities = authorities
     }
 }
 
@@ -612,10 +617,12 @@ extension JoinNewCaRequest: @unsafe Packed {
     init(unpacking raw: Martlet__Join__JoinNewCaRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
+        authorities = unsafe [UInt8](unpacking: raw.authorities)
     }
 
     func pack(into raw: inout Martlet__Join__JoinNewCaRequest, _ arena: Arena) {
         unsafe raw.key = arena.copy(key)
+        unsafe raw.authorities = arena.copy(authorities)
     }
 }
 

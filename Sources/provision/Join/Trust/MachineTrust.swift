@@ -54,6 +54,22 @@ package struct MachineTrust: Equatable, Sendable {
         fingerprints = (fingerprints + other.chain.map(\.fingerprint)).withoutRepeats
     }
 
+    /// What a member trusts once it has taken `key`; nil unless that is the key of the newest CA.
+    ///
+    /// Anybody can send `record`. It counts only if it is of an unfinished rotation away from the one CA
+    /// that this machine trusts, and that CA has endorsed the new one.
+    package func accepting(_ key: PrivateKey, with record: Authorities?) -> MachineTrust? {
+        var next = self
+        let own = authorities.newest.fingerprint
+        if let record, authorities.phase == .done, record.phase != .done,
+            record.chain.dropLast().last?.fingerprint == own,
+            record.leads(from: [own], to: record.newest.fingerprint)
+        {
+            next.adopt(record)
+        }
+        return next.authorities.newest.issuer(with: key) == nil ? nil : next
+    }
+
     package mutating func follow(_ stored: Stored, at now: Int64) {
         if let other = stored.authorities { adopt(other) }
         var all = stored.revocations
