@@ -533,6 +533,17 @@ private struct ReconcilerHarness {
     }
 
     /// Its timer would end what may run twice now.
+    @Test func theLockOfAReplacedFileIsReleasedAfterAReboot() {
+        var reconciler = Reconciler()
+        reconciler.remember(
+            "a.service", .init(text: "[Service]", target: .running, restarts: 0), installed: nil,
+            wasTaken: false)
+        reconciler.listed([:], at: .zero)
+        #expect(reconciler.plan(at: .zero).last == .reload)
+        reconciler.reloaded()
+        #expect(reconciler.plan(at: .zero).contains(.unclaim("a.service")))
+    }
+
     @Test func aFenceFromBeforeIsTakenDown() {
         var bench = ReconcilerHarness()
         bench.order("a.service")

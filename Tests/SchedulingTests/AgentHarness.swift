@@ -44,7 +44,7 @@ struct AgentHarness {
     }
 
     /// Replaces the process by one that has only the files.
-    mutating func restart() {
+    mutating func restart(assigning text: String? = nil) {
         agent = Agent(machine: "m1", record: Self.record)
         calls = [:]
         let names = notes.keys.sorted()
@@ -52,7 +52,9 @@ struct AgentHarness {
             SavedUnit($0, notes[$0]!, installed: files[$0], wasStarted: markers.contains($0))
         }
         send(.start(saved: saved))
-        register(names.map { Self.pair($0, Assignment(text: notes[$0]!.text, target: .running)) })
+        register(
+            names.map { Self.pair($0, Assignment(text: text ?? notes[$0]!.text, target: .running)) }
+        )
     }
 
     static func pair(_ unit: String, _ assignment: Assignment) -> KeyValue {

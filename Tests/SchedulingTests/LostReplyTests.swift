@@ -49,6 +49,33 @@ private let unit = "a.service"
         #expect(harness.files.isEmpty)
     }
 
+    @Test func aRestartIsRepeatedAsAStartWhileTheOldProcessStops() {
+        var harness = AgentHarness()
+        harness.assign(unit)
+        harness.run(unit)
+        harness.assign(unit, "[Service]\nNice=1")
+        harness.queue(unit)
+        harness.set(unit, "deactivating")
+        _ = harness.takeJobs()
+        harness.restart()
+        #expect(harness.takeJobs() == ["start a.service"])
+        harness.run(unit, through: ["failed", "activating", "active"])
+        harness.wait(60)
+        #expect(harness.takeJobs() == [] && harness.report(unit)?.condition == .up)
+    }
+
+    /// The assignment returns, as after a restore, before the next agent has seen the removal.
+    @Test func aStopForARemovalDoesNotPassForTheUnitsOwnEnd() {
+        var harness = AgentHarness()
+        harness.assign(unit)
+        harness.run(unit)
+        harness.assign(unit, "", .gone)
+        #expect(harness.takeJobs() == ["start a.service", "stop a.service"])
+        harness.states[unit] = nil
+        harness.restart(assigning: "[Service]")
+        #expect(harness.takeJobs() == ["start a.service"])
+    }
+
     @Test func aRemovalCancelsTheRestartAfterARefusedStop() {
         var harness = AgentHarness()
         harness.assign(unit)

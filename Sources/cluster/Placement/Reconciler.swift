@@ -292,7 +292,10 @@ package struct Reconciler: Equatable, Sendable {
             $0.startRequest =
                 desired.isStarted && desired.target != .held && !wasTaken ? .forgotten : .known
             $0.runtimeOptions = RuntimeOptions(desired.text, of: name)
-            $0.claim = $0.runtimeOptions.isExclusive ? .stale : .none
+            // An exclusive file that this one was about to replace may have left its lock behind, and
+            // after a reboot no fence timer shows that.
+            let mayHaveLock = installed == nil && desired.target == .running && !desired.isStarted
+            $0.claim = $0.runtimeOptions.isExclusive || mayHaveLock ? .stale : .none
             $0.installed = installed.map {
                 $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
             }
@@ -335,6 +338,7 @@ package struct Reconciler: Equatable, Sendable {
                 entry.isStopUnsaved = desired.isStarted
                 entry.startRequest = .known
             }
+            if desired.target == nil { entry.isStopUnsaved = entry.desired != nil }
             if entry.desired?.restarts != desired.restarts { entry.isStartedBySystemd = false }
             entry.attempts = 0
             entry.due = .zero
@@ -691,6 +695,7 @@ package struct Reconciler: Equatable, Sendable {
         switch desired.target {
         case nil:
             if entry.state.isRunning {
+                saveStop(name, &entry, &actions)
                 stop(name, &entry, &actions)
             } else if entry.mayHaveStartJob {
                 cancelStart(name, &entry, &actions)
@@ -710,9 +715,7 @@ package struct Reconciler: Equatable, Sendable {
     private mutating func hold(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
         if entry.due <= planned, install(name, &entry, &actions) { entry.trouble = "" }
         let mustStop = entry.desired?.isStarted == true
-        // Saved first: the next scheduler must neither forget the stop nor take it for the unit's own end.
-        if entry.isStopUnsaved { actions.append(.save(name, entry.desired)) }
-        entry.isStopUnsaved = false
+        saveStop(name, &entry, &actions)
         if entry.state.isRunning {
             if mustStop || entry.runtimeOptions.isExclusive { stop(name, &entry, &actions) }
         } else if mustStop, entry.mayHaveStartJob {
@@ -722,6 +725,13 @@ package struct Reconciler: Equatable, Sendable {
             if mustStop { actions.append(.save(name, entry.desired)) }
             unclaim(name, &entry, &actions)
         }
+    }
+
+    /// This comes before the stop: the next scheduler must neither forget that nor take it for the
+    /// unit's own end.
+    private func saveStop(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        if entry.isStopUnsaved { actions.append(.save(name, entry.desired)) }
+        entry.isStopUnsaved = false
     }
 
     /// A stop job replaces the queued start job. The unit's state does not change.
@@ -774,7 +784,9 @@ package struct Reconciler: Equatable, Sendable {
         entry.awaitsJob = true
         entry.isDependencyBack = false
         entry.isReturning = entry.state.isRunning
-        act(entry.isReturning ? .restart(name) : .start(name), &entry, &actions)
+        // The earlier request may have started the new process by the time that this one arrives.
+        let restarts = entry.isReturning && !entry.isStartRepeated
+        act(restarts ? .restart(name) : .start(name), &entry, &actions)
     }
 
     /// systemd is not given more at once than it can do; who is turned away is looked at again.
