@@ -33,6 +33,31 @@ import UnitFiles
         #expect(harness.placement.plan(at: harness.now).contains(.assign("b.service", to: "m1")))
     }
 
+    /// A machine that never sees the removal has no reason to report the failure again.
+    @Test func aUnitDoesNotReturnToAMachineWhereItIsStillFailing() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        harness.machine("m2")
+        harness.placement.set(try UnitName("a"), on: "m1", .init(target: nil, revision: 0))
+        harness.placement.heard(try UnitName("a"), on: "m1", .hopeless, version: 1)
+        try harness.want("a")
+        #expect(harness.placement.plan(at: harness.now) == [.assign("a.service", to: "m2")])
+    }
+
+    @Test(arguments: [true, false])
+    func anInstanceBeyondTheRestoredCountTakesItsRoom(isReportFirst: Bool) throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        let surplus = try UnitName("w@2")
+        if isReportFirst { harness.placement.heard(surplus, on: "m1", .up, version: 1) }
+        try harness.want("w@", "Count=1\nMemory=3G")
+        if !isReportFirst { harness.placement.heard(surplus, on: "m1", .up, version: 1) }
+        try harness.settle()
+        try harness.want("a", "Memory=3G")
+        try harness.settle()
+        #expect(harness["w@1"] == ["m1"] && harness["a"].isEmpty)
+    }
+
     /// Both files arrive between two plans.
     @Test func aNewPatternMatchesAUnitThatIsLeavingWithAnEarlierFile() throws {
         var harness = PlacementHarness()

@@ -209,6 +209,12 @@ extension Placement {
             assignment.kind = nil
         } else if assignment.kind == nil || isCurrent {
             assignment.kind = jobs[job].kind
+            // After a restore, instances beyond their template's count may run without an assignment.
+            if assignment.kind == nil, let family = jobs[job].family,
+                let template = families[Int(family)].desired, template.version == assignment.version
+            {
+                assignment.kind = kind(template.unitSpec, jobs[job].name)
+            }
             if !heldBack.isEmpty, let desired = assignment.kind,
                 let earlier = heldBack[HeldBackKey(job: job, host: host)]
             {

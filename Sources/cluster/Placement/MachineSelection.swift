@@ -341,8 +341,13 @@ extension Placement {
         let hasFailed = extras[job]?.failures.contains {
             $0.host == host && $0.revision == revision
         }
+        // A failure that is reported during a removal is recorded without its revision.
+        let assignment = jobs[job].assignments[on: host]
+        let isFailing =
+            assignment?.assigned != nil && assignment?.condition == .hopeless
+            && assignment?.version == jobs[job].version && jobs[job].target == .running
         // It stays where it is up after all, and where it has nowhere else to go.
-        if hasFailed == true, jobs[job].assignments[on: host]?.condition != .up,
+        if hasFailed == true || isFailing, assignment?.condition != .up,
             !kinds[jobs[job].kind!].need.isGlobal, anchor(of: job, on: host) == nil
         {
             return .failed

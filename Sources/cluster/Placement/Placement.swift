@@ -223,6 +223,11 @@ package struct Placement: Equatable, Sendable {
                 drop(job)
             }
         }
+        for job in families[family].members.map({ Int($0) }) where jobs[job].kind == nil {
+            for assignment in jobs[job].assignments where assignment.kind == nil {
+                put(assignment, of: job)
+            }
+        }
     }
 
     /// There is a wish that cannot be read: what was known of it holds, and where nothing was, all stays as it
