@@ -53,6 +53,21 @@ import Testing
         #expect(harness.versions == "bad2 v1")
     }
 
+    @Test(arguments: [[("v1", "Memory=5G")], [("v1", "Memory=5G"), ("bad1", "")]])
+    func aReplacedFileReservesNothingIfItWasNotGlobal(earlier: [(String, String)]) throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        for (version, options) in earlier + [("bad2", "Global=yes")] {
+            try harness.want("g", version, options)
+            try harness.settle()
+        }
+        #expect(harness.rollouts["g.service"]?.phase == .stopped)
+
+        try harness.want("large", "v1", "Memory=6G")
+        try harness.settle()
+        #expect(harness.versions == "bad2 v1")
+    }
+
     /// m2 never got v2, and runs v1 until v3 is up on m1.
     @Test func aUnitThatStopsBeingGlobalKeepsTheCapacityOfItsEarlierFile() throws {
         var harness = ControllerHarness()

@@ -347,19 +347,15 @@ package struct Controller: Equatable, Sendable {
         }
     }
 
-    /// The options of `text`, and of every unit file that a global unit keeps on a machine that waits
-    /// for its turn. After an update that was replaced before it finished, there are several.
-    func outdatedSpecs(of unit: UnitName, including text: String) -> [UnitSpec] {
+    /// The options of every unit file that a global unit keeps on a machine that waits for its turn.
+    /// After an update that was replaced before it finished, there are several.
+    func outdatedSpecs(of unit: UnitName) -> [UnitSpec] {
         var seen: Set<UInt64> = []
         let waiting = placement.statuses(of: unit).filter {
             isKept(unit.description, on: $0.machine)
         }
         let editions = waiting.compactMap { strays["\($0.machine)/\(unit)"] }
-        let texts = [text] + editions.filter { seen.insert($0.hash).inserted }.map(\.text)
-        return texts.map { text in
-            var faults: [UnitFault] = []
-            return UnitSpec(UnitFile(text), of: unit, &faults)
-        }
+        return editions.filter { seen.insert($0.hash).inserted }.map { UnitSpec($0.text, of: unit) }
     }
 
     mutating func wake(at time: Instant) { due = min(due, time) }

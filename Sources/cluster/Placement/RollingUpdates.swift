@@ -152,8 +152,10 @@ extension Controller {
         var unitSpec = active.unitSpec
         if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
         if unitSpec.isGlobal {
-            // Where it runs as before, it takes the room that it took.
-            for old in outdatedSpecs(of: active.name, including: active.before) {
+            // Where it runs as before, it takes the room that it took. A rollback needs room on every
+            // machine only if it returns to a global file.
+            let good = UnitSpec(active.before, of: active.name)
+            for old in outdatedSpecs(of: active.name) + (good.isGlobal ? [good] : []) {
                 unitSpec.cpu = max(unitSpec.cpu, old.cpu)
                 unitSpec.memory = max(unitSpec.memory, old.memory)
             }
@@ -230,6 +232,8 @@ extension Controller {
         let ready = active.rollout.step(at: now, absent: absent)
         rollouts[id] = active
         for label in ready { change(label, active, &decisions) }
+        // The room of the earlier files is free from now on, even if the update stops.
+        if active.unitSpec.isGlobal, !ready.isEmpty, active.rollout.hasReachedAll { placeAll(id) }
         wake(at: active.rollout.due)
         note(id, active, at: now, &decisions)
         if active.rollout.phase == .done {

@@ -69,6 +69,8 @@ package struct Rollout: Equatable, Sendable {
 
     package func isLeft(_ name: String) -> Bool { staying.contains(name) }
 
+    var hasReachedAll: Bool { staying.isEmpty }
+
     package mutating func say(isApproved: Bool, isPaused: Bool) {
         self.isApproved = isApproved
         self.isPaused = isPaused
