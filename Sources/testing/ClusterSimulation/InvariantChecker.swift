@@ -109,6 +109,7 @@ struct InvariantChecker {
         return views.contains { $0.shortage(name, unitSpec, on: machine, world) != nil }
             && world.nodes.allSatisfy { node in
                 views.contains { $0.obstacle(name, unitSpec, on: node.name, world) != nil }
+                    || view.isReplaced(name, unitSpec, on: node.name, world)
             }
     }
 

@@ -27,6 +27,8 @@ struct LeaderView {
     private var pendingReasons: [String: Verdict] = [:]
     private(set) var volumes: [[UInt8]: VolumeRecord] = [:]
     var disruptions: DisruptionChecker?
+    /// By global unit, the earlier file whose CPU and memory stay reserved wherever it is.
+    private var lastGoodFiles: [UnitName: UnitSpec] = [:]
 
     mutating func apply(_ key: [UInt8], _ value: [UInt8]?, _ prefix: [UInt8]) {
         let name = String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
@@ -124,7 +126,7 @@ struct LeaderView {
             places.append(machine)
         }
         for (machine, report) in reports[unit] ?? [:]
-        where assigned[machine] == nil && report.condition == .up {
+        where assigned[machine] == nil && (report.condition == .up || report.condition == .unwell) {
             places.append(machine)
         }
         if places.count > 1 { places.sort() }
@@ -270,12 +272,18 @@ struct LeaderView {
     }
 
     /// The view once every global unit has its desired unit file. The scheduler keeps the room for
-    /// that file on each machine, so that a stopped rolling update can continue.
+    /// that file on each machine, so that a stopped rolling update can continue, and for the last
+    /// good one, so that it can be rolled back.
     func withGlobalUnitsUpdated(_ world: World) -> LeaderView {
         var view = self
         for (name, wish) in wanted where world.unitSpec(wish.text, of: name)?.isGlobal == true {
             for machine in places(name.description) {
                 view.assignments[name.description]?[machine]?.text = wish.text
+            }
+            if let update = rollouts[name.description], update.phase == .stopped,
+                let good = world.unitSpec(update.before, of: name), good.isGlobal
+            {
+                view.lastGoodFiles[name] = good
             }
         }
         return view
@@ -298,8 +306,8 @@ struct LeaderView {
         var (cpu, memory) = (unitSpec.cpu, unitSpec.memory)
         let others = neighbours(on: name, world).filter { $0.name != unit }
         for other in others {
-            cpu += other.unitSpec.cpu
-            memory += other.unitSpec.memory
+            cpu += max(other.unitSpec.cpu, lastGoodFiles[other.name]?.cpu ?? 0)
+            memory += max(other.unitSpec.memory, lastGoodFiles[other.name]?.memory ?? 0)
             if unitSpec.ports.contains(where: other.unitSpec.ports.contains) {
                 return "'\(other.name)' uses the same port"
             }
