@@ -63,6 +63,26 @@ private typealias Machine = JoiningMachine
         #expect(!machine.hasAccessControl && machine.status?.state == .joining)
     }
 
+    /// A recovery may have replaced the cluster that admitted it before.
+    @Test(arguments: [true, false])
+    func aMemberConfirmsItsIdentityAroundASecondAdmission(isFormerMemberDown: Bool) throws {
+        let before = Joiner.Step.confirmIdentity(member: "10.0.0.1", isRequired: false)
+        var machine = try Machine(.member, 2)
+        machine.state.store = StoreConfig(.joiner("10.0.0.1"), address: "10.0.0.2")
+        machine.answers = ["10.0.0.3": .joined]
+        machine.failure = { $0 == before && isFormerMemberDown ? .transient("down") : nil }
+        machine.attempt()
+        #expect(
+            Array(machine.steps.suffix(7)) == [
+                before,
+                .requestAdmission(
+                    member: "10.0.0.3", addresses: ["10.0.0.2", "127.0.0.1"], withToken: true),
+                .writeStoreConfig(StoreConfig(.joiner("10.0.0.3"), address: "10.0.0.2")),
+                .restartStore, .confirmIdentity(member: "10.0.0.3", isRequired: true),
+                .writeClusterConfig, .startDaemons,
+            ])
+    }
+
     @Test func aLaterBootDoesNothingEvenWithoutANetwork() throws {
         for role in [MachineRole.member, .worker] {
             var machine = try Machine.joined(role, 4)

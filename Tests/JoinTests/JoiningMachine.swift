@@ -78,7 +78,7 @@ struct JoiningMachine {
         case .enableAccessControl: (hasAccessControl, state.recovery) = (true, nil)
         case .remember(let member): state.knownMember = member
         case .writeClusterConfig: state.cluster = settings.members.map(\.address)
-        case .markWorker, .restartStore, .startDaemons: break
+        case .markWorker, .restartStore, .confirmIdentity, .startDaemons: break
         }
     }
 

@@ -15,13 +15,17 @@ def replace(names):
     for name in names:
         rig("crash", name)
     for name in names:
-        state = rig_folder() / name / "state"
-        user_data = state / "lib/martlet/provision/user-data"
-        text = user_data.read_text()
-        subprocess.run(["find", state, "-mindepth", "1", "-delete"], check=True)
-        user_data.parent.mkdir(parents=True)
-        user_data.write_text(text)
-        rig("start", name)
+        erase_and_start(name)
+
+
+def erase_and_start(name):
+    state = rig_folder() / name / "state"
+    user_data = state / "lib/martlet/provision/user-data"
+    text = user_data.read_text()
+    subprocess.run(["find", state, "-mindepth", "1", "-delete"], check=True)
+    user_data.parent.mkdir(parents=True)
+    user_data.write_text(text)
+    rig("start", name)
 
 
 def await_blank(names):

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from disasters import DIRECTORY, MEMBERS, await_whole, recover, replace
+from disasters import DIRECTORY, MEMBERS, await_whole, erase_and_start, recover, replace
 from image_nodes import add, main, node, rig, slow, until
 from releases import FOLDER, cluster, command, martlet, query, sh
 
@@ -50,6 +50,24 @@ def join_status(name):
 def replace_all_members():
     replace(MEMBERS)
     until("they have formed an empty cluster", lambda: all("state = joined" in join_status(name) for name in MEMBERS))
+
+
+def delay_a_join_until_after_a_restore(file):
+    """All members are replaced. The empty cluster admits n2, but its store joins the restored one."""
+    chain = "type filter hook input priority 0; ip saddr 10.99.0.2 tcp dport 2390 reject;"
+    rig("crash", "n2")
+    replace(["n1", "n3"])
+    for name in ("n1", "n3"):
+        sh(name, f"nft 'table inet wall {{ chain i {{ {chain} }}; }}'")
+    erase_and_start("n2")
+    until("n2 is admitted", lambda: node("n2", "test", "-e", "/etc/martlet/store/n2.conf", check=False).returncode == 0)
+    until("n3 has joined", lambda: "state = joined" in join_status("n3"))
+    words = ("cluster", "recover", DIRECTORY, "--yes", "--backup", file, "--from", "n1", "--timeout", "1ms")
+    errors = martlet(*words, code=1).stderr
+    assert "goes on" in errors, errors
+    for name in ("n1", "n3"):
+        until("it has left the empty cluster", lambda name=name: "recovery" in sh(name, "ls /var/lib/martlet/store"))
+        sh(name, "nft delete table inet wall")
 
 
 def test_mistakes_change_nothing():
@@ -153,24 +171,26 @@ def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
 
 @slow
 def test_all_members_are_lost_at_each_step_of_a_rotation():
+    martlet("store", "put", "kept", "yes")
     running, file = process(), backup("unrotated.backup")
     rotate = ("cluster", "rotate-ca", DIRECTORY, "--yes")
 
     def is_unfinished():
         return "ca-rotation-unfinished" in martlet("health", "--json", code=None).stdout
 
-    def lose_and_recover():
-        replace_all_members()
+    def restore():
         assert recover("--backup", file)["members"] == MEMBERS
         await_whole(MACHINES)
         until("the rotation is reported", is_unfinished)
 
     martlet(*rotate, "--prepare")
-    lose_and_recover()
-    martlet(*rotate, "--prepare")
+    delay_a_join_until_after_a_restore(file)
+    restore()
+    martlet(*rotate, "--prepare", "--wait", "2m")
     rig("crash", "n2")
     assert "still waiting for n2 to get a new certificate" in martlet(*rotate, "--wait", "20s", code=1).stderr
-    lose_and_recover()
+    replace_all_members()
+    restore()
     martlet(*rotate, "--wait", "2m")
     await_whole(MACHINES)
     assert "ca-rotation" not in martlet("health", "--json", "--wait").stdout

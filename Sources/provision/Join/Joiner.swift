@@ -18,6 +18,9 @@ package struct Joiner: Equatable, Sendable {
         case restartStore
         /// Creates the first users, turns access control on, and ends a recovery with its record.
         case enableAccessControl
+        /// Makes sure that the store at this member has this machine's `Identity`. A recovery may have
+        /// replaced the cluster between the admission and the join of the store.
+        case confirmIdentity(member: String, isRequired: Bool)
         case writeClusterConfig
         case startDaemons
     }
@@ -84,7 +87,11 @@ package struct Joiner: Equatable, Sendable {
                 certifiedAddress = addresses.first
             }
             return run(Array(steps.dropFirst()), thenProbes: thenProbes)
-        case (.failed(let failure), .running): return fail(failure)
+        case (.failed(let failure), .running(let steps, _)):
+            guard case .confirmIdentity(_, isRequired: false) = steps[0] else {
+                return fail(failure)
+            }
+            return step(.succeeded)
         case (.observed, _), (.probed, _), (.succeeded, _), (.failed, _): return []
         }
     }
@@ -277,10 +284,16 @@ package struct Joiner: Equatable, Sendable {
         guard settings.role == .member, let address else {
             return [admission, .markWorker, .writeClusterConfig, .startDaemons]
         }
-        return [
+        // systemd restarts the store of an earlier attempt. If that has joined a recovered cluster, the
+        // admission would remove it as a lost machine's.
+        var earlier: [Step] = []
+        if case .joiner(let former) = machine.store?.stage {
+            earlier = [.confirmIdentity(member: former, isRequired: false)]
+        }
+        return earlier + [
             admission, .writeStoreConfig(StoreConfig(.joiner(member), address: address)),
-            .restartStore,
-            .writeClusterConfig, .startDaemons,
+            .restartStore, .confirmIdentity(member: member, isRequired: true), .writeClusterConfig,
+            .startDaemons,
         ]
     }
 

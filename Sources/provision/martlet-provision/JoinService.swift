@@ -184,6 +184,11 @@ final class JoinService: Service {
             units.restartStore(reloading: !hasReloadedUnits, done)
             hasReloadedUnits = true
         case .enableAccessControl: enableAccessControl(done)
+        case .confirmIdentity(let member, _):
+            let client = Client(
+                on: context.loop, [.host(member, port: Join.storeClientPort)],
+                software: context.software, keyring: keyring)
+            run([confirmIdentity(client)], closing: client, done)
         case .writeClusterConfig:
             complete(done) { () throws(JoinFailure) in try writeClusterConfig() }
         case .startDaemons: units.startDaemons(done)
@@ -228,16 +233,20 @@ final class JoinService: Service {
             Array(text.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
     }
 
-    private func enableAccessControl(_ done: @escaping Completion) {
+    private func confirmIdentity(_ client: Client) -> Action {
         guard let key = keyring?.context.certifiedKey?.key.publicKey,
             let address = machine?.store?.address
-        else { return done(.transient("this machine has no certificate yet")) }
+        else { return { $0(.transient("this machine has no certificate yet")) } }
         let identity = Identity(
             role: .member, machineID: ThisMachine.id,
             publicKey: String(decoding: key.pem, as: UTF8.self), addresses: [address])
+        return IdentityRecords(client: client, trust: trust).confirm(identity, of: name)
+    }
+
+    private func enableAccessControl(_ done: @escaping Completion) {
         let client = Client(
             on: context.loop, [LocalStore.socket], software: context.software)
-        let enable = StoreUsers(client: client).enableAccessControl(founder: name, identity)
+        let enable = StoreUsers(client: client).enableAccessControl(founder: name)
         let forget: Action = {
             complete($0) { () throws(JoinFailure) in try RecoveryFiles.remove() }
         }
@@ -246,7 +255,11 @@ final class JoinService: Service {
             key: SystemKeys.backupStatuses, rangeEnd: SystemKeys.end(of: SystemKeys.backupStatuses))
         let clear = storeCall { client.delete(statuses, $0, then: $1) }
         let record = machine?.recovery?.announcement.map { [clear, client.save($0), forget] } ?? []
-        inOrder([enable] + record) { [loop = context.loop] failure in
+        run([confirmIdentity(client), enable] + record, closing: client, done)
+    }
+
+    private func run(_ actions: [Action], closing client: Client, _ done: @escaping Completion) {
+        inOrder(actions) { [loop = context.loop] failure in
             loop.nextTurn { client.close() }
             done(failure)
         }

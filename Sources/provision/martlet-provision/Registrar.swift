@@ -143,28 +143,12 @@ final class Registrar {
     private func actions(
         _ machine: String, _ identity: Identity, replacing record: KeyValue?
     ) -> [Action] {
-        let key = Identity.key(of: machine)
-        var request = TxnRequest(
-            compare: [Compare(target: .mod, key: key, number: record?.modRevision ?? 0)],
-            success: [Operation(operation: .put(PutRequest(key: key, value: identity.encoded)))])
-        if let old = record.flatMap({ Identity(decoding: $0.value) }),
-            old.publicKey != identity.publicKey
-        {
-            let authorities = try? trust.trust()?.authorities
-            request.success.append(
-                Revocation(of: machine, old, in: authorities, at: MachineFiles.now).put)
-        }
-        var isWritten = false
-        let write = storeCall { [client] in
-            client.transact(request, $0, then: $1)
-        } use: {
-            isWritten = $0.succeeded
-        }
-        let check: Action = { $0(isWritten ? nil : .transient("the name was requested twice")) }
+        let write = IdentityRecords(client: client, trust: trust)
+            .write(identity, of: machine, replacing: record)
         let user: Action =
             identity.role == .member
             ? StoreUsers(client: client).member(machine)
             : { [access] in access.reconcile(machine, then: $0) }
-        return [write, check, user]
+        return [write, user]
     }
 }

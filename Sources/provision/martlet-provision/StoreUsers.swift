@@ -7,11 +7,9 @@ struct StoreUsers {
     let client: Client
 
     /// Registers the founder and the operator, then turns access control on.
-    func enableAccessControl(founder: String, _ identity: Identity) -> Action {
-        let record = PutRequest(key: Identity.key(of: founder), value: identity.encoded)
+    func enableAccessControl(founder: String) -> Action {
         let actions = [
             user(Join.root, roles: [Join.root]), member(founder), sharedRole(),
-            storeCall { client.put(record, $0, then: $1) },
             storeCall { client.enableAccess(true, $0, then: $1) },
         ]
         return { inOrder(actions, $0) }
