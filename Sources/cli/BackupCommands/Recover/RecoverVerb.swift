@@ -82,7 +82,8 @@ package struct ClusterRecoverVerb: Verb {
             switch wait.progress(survey) {
             case .failed(let reason):
                 throw .failed(
-                    "the recovery failed on '\(plan.machine.name)', and \(reason)")
+                    "the recovery failed on '\(plan.machine.name)', and \(reason). You can run this "
+                        + "command again")
             case .waiting(let reason):
                 if reason != shown { session.note("waiting for \(reason)") }
                 shown = reason

@@ -49,7 +49,14 @@ extension StorageLocation {
     init(_ address: String, _ session: CommandContext) throws(CommandError) {
         var pem: String?
         if address.hasPrefix(BucketLocation.scheme), let path = session.variable("AWS_CA_BUNDLE") {
-            pem = String(decoding: try Certificate.read(path: path).flatMap(\.pem), as: UTF8.self)
+            do throws(CommandError) {
+                pem = String(
+                    decoding: try Certificate.read(path: path).flatMap(\.pem), as: UTF8.self)
+            } catch {
+                throw .failed(
+                    "AWS_CA_BUNDLE: \(error.message). Name a file with the server's CA, or unset it "
+                        + "to trust the system's")
+            }
         }
         try self.init(address, trusting: pem, variable: session.variable)
     }
