@@ -544,6 +544,14 @@ private struct ReconcilerHarness {
         #expect(reconciler.plan(at: .zero).contains(.unclaim("a.service")))
     }
 
+    @Test func aSavedRemovalReleasesTheLockAfterAReboot() {
+        var reconciler = Reconciler()
+        reconciler.remember(
+            "a.service", .init(text: "", target: nil, restarts: 0), installed: nil, wasTaken: false)
+        reconciler.listed([:], at: .zero)
+        #expect(reconciler.plan(at: .zero).first == .unclaim("a.service"))
+    }
+
     @Test func aFenceFromBeforeIsTakenDown() {
         var bench = ReconcilerHarness()
         bench.order("a.service")

@@ -292,9 +292,11 @@ package struct Reconciler: Equatable, Sendable {
             $0.startRequest =
                 desired.isStarted && desired.target != .held && !wasTaken ? .forgotten : .known
             $0.runtimeOptions = RuntimeOptions(desired.text, of: name)
-            // An exclusive file that this one was about to replace may have left its lock behind, and
+            // An exclusive file that was being removed or replaced may have left its lock behind, and
             // after a reboot no fence timer shows that.
-            let mayHaveLock = installed == nil && desired.target == .running && !desired.isStarted
+            let mayHaveLock =
+                desired.target == nil
+                || installed == nil && desired.target == .running && !desired.isStarted
             $0.claim = $0.runtimeOptions.isExclusive || mayHaveLock ? .stale : .none
             $0.installed = installed.map {
                 $0.utf8.elementsEqual(desired.text.utf8) ? desired.hash : 0
