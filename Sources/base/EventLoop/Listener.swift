@@ -103,10 +103,7 @@ package final class Listener: Handle {
 
     /// Between bind and listen nobody can connect, so the rights are set in that gap.
     private func bind(_ path: String, _ access: Access) throws(LoopFailure) {
-        let mask = umask(0o177)
-        let status = unsafe uv_pipe_bind(pipe, path)
-        umask(mask)
-        try check(status)
+        try check(unsafe uv_pipe_bind(pipe, path))
         do throws(LoopFailure) {
             try UnixSocket.restrict(path, access)
         } catch {

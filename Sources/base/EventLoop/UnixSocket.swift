@@ -62,15 +62,14 @@ enum UnixSocket {
         let kind = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
         let descriptor = socket(AF_UNIX, kind, 0)
         var address = UnixSocket.address(path)
-        let mask = umask(0o177)
         let status = unsafe withUnsafePointer(to: &address) { pointer in
             let plain = unsafe UnsafeRawPointer(pointer).assumingMemoryBound(to: sockaddr.self)
             return unsafe Glibc.bind(
                 descriptor, plain, socklen_t(MemoryLayout<sockaddr_un>.size))
         }
-        let code = errno
-        umask(mask)
-        guard status == 0 else {
+        // Nobody can connect before it listens. The umask would affect the other threads too.
+        guard status == 0, unsafe chmod(path, 0o600) == 0 else {
+            let code = errno
             if descriptor >= 0 { Glibc.close(descriptor) }
             throw LoopFailure(status: -code, "listen on", "unix:\(path)")
         }
