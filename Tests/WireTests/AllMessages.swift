@@ -131,6 +131,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     MachineDiagnosticsRequest.self,
     DiagnosticFile.self,
     MachineDiagnosticsResponse.self,
+    MachineTunnelRequest.self,
     OmahaPackage.self,
     OmahaChannel.self,
     OmahaStage.self,

@@ -32,8 +32,10 @@ internal import CTLS
         if !context.authorities.isEmpty {
             unsafe SSL_set_verify(raw, SSL_VERIFY_PEER, Verifier.callback)
         }
-        if case .host(let host) = expectation, !IPAddress.isOne(host) {
-            unsafe ctls_set_server_name(raw, host)
+        switch expectation {
+        case .host(let host), .hostOrMember(let host):
+            if !IPAddress.isOne(host) { unsafe ctls_set_server_name(raw, host) }
+        case .member, .anyMember, .user: break
         }
         unsafe advance(UnsafeRawBufferPointer(start: nil, count: 0), &out)
     }

@@ -4,6 +4,8 @@ internal import CTLS
 package enum ExpectedPeer: Equatable, Sendable {
     /// A server that was dialled at this DNS name or IP address.
     case host(String)
+    /// The same, or any member: behind NAT, a member does not know the address that is dialled.
+    case hostOrMember(String)
     /// The member of this name.
     case member(String)
     /// Any member.
@@ -19,6 +21,8 @@ extension ExpectedPeer {
         case .host(let host):
             certificate.isFor(host: host)
                 ? nil : .nameMismatch(expected: "'\(host)'", found: certificate.holder)
+        case .hostOrMember(let host):
+            certificate.memberName != nil ? nil : ExpectedPeer.host(host).rejection(to: certificate)
         case .member(let name):
             certificate.memberName == name
                 ? nil : .nameMismatch(expected: "member '\(name)'", found: certificate.holder)

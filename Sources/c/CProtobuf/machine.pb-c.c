@@ -637,6 +637,51 @@ void   martlet__machine__machine_diagnostics_response__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_diagnostics_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__machine__machine_tunnel_request__init
+                     (Martlet__Machine__MachineTunnelRequest         *message)
+{
+  static const Martlet__Machine__MachineTunnelRequest init_value = MARTLET__MACHINE__MACHINE_TUNNEL_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__machine_tunnel_request__get_packed_size
+                     (const Martlet__Machine__MachineTunnelRequest *message)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__machine_tunnel_request__pack
+                     (const Martlet__Machine__MachineTunnelRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__machine_tunnel_request__pack_to_buffer
+                     (const Martlet__Machine__MachineTunnelRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__MachineTunnelRequest *
+       martlet__machine__machine_tunnel_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__MachineTunnelRequest *)
+     protobuf_c_message_unpack (&martlet__machine__machine_tunnel_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__machine_tunnel_request__free_unpacked
+                     (Martlet__Machine__MachineTunnelRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[7] =
 {
   {
@@ -1491,5 +1536,56 @@ const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_response_
   martlet__machine__machine_diagnostics_response__field_indices_by_name,
   1,  martlet__machine__machine_diagnostics_response__number_ranges,
   (ProtobufCMessageInit) martlet__machine__machine_diagnostics_response__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_tunnel_request__field_descriptors[2] =
+{
+  {
+    "address",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineTunnelRequest, address),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "timeout_ms",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineTunnelRequest, timeout_ms),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_tunnel_request__field_indices_by_name[] = {
+  0,   /* field[0] = address */
+  1,   /* field[1] = timeout_ms */
+};
+static const ProtobufCIntRange martlet__machine__machine_tunnel_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__machine__machine_tunnel_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.MachineTunnelRequest",
+  "MachineTunnelRequest",
+  "Martlet__Machine__MachineTunnelRequest",
+  "martlet.machine",
+  sizeof(Martlet__Machine__MachineTunnelRequest),
+  2,
+  martlet__machine__machine_tunnel_request__field_descriptors,
+  martlet__machine__machine_tunnel_request__field_indices_by_name,
+  1,  martlet__machine__machine_tunnel_request__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__machine_tunnel_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[87] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[88] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -696,6 +696,7 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[87]
   { "MACHINE_CALL", "MARTLET__WIRE__METHOD__MACHINE_CALL", 146 },
   { "MACHINE_INPUT", "MARTLET__WIRE__METHOD__MACHINE_INPUT", 147 },
   { "MACHINE_DIAGNOSTICS", "MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS", 148 },
+  { "MACHINE_TUNNEL", "MARTLET__WIRE__METHOD__MACHINE_TUNNEL", 149 },
   { "UPDATE_STATUS", "MARTLET__WIRE__METHOD__UPDATE_STATUS", 160 },
   { "UPDATE_INSTALL", "MARTLET__WIRE__METHOD__UPDATE_INSTALL", 161 },
   { "UPDATE_REBOOT", "MARTLET__WIRE__METHOD__UPDATE_REBOOT", 162 },
@@ -712,9 +713,9 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[87]
   { "JOIN_NEW_CA", "MARTLET__WIRE__METHOD__JOIN_NEW_CA", 180 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 73},{176, 82},{0, 87}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 74},{176, 83},{0, 88}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[87] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[88] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -729,9 +730,9 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "DIGEST", 58 },
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
-  { "JOIN", 83 },
-  { "JOIN_NEW_CA", 86 },
-  { "JOIN_STATUS", 82 },
+  { "JOIN", 84 },
+  { "JOIN_NEW_CA", 87 },
+  { "JOIN_STATUS", 83 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
   { "LEASE_KEEP_ALIVE_MANY", 13 },
@@ -744,6 +745,7 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "MACHINE_INPUT", 71 },
   { "MACHINE_REACH", 69 },
   { "MACHINE_STATUS", 68 },
+  { "MACHINE_TUNNEL", 73 },
   { "MEMBER_ADD", 24 },
   { "MEMBER_LIST", 23 },
   { "MEMBER_PROMOTE", 26 },
@@ -763,8 +765,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "QUOTA_SET", 55 },
   { "RANGE", 2 },
   { "RECORDING", 61 },
-  { "RECOVER", 85 },
-  { "RECOVERY_STATUS", 84 },
+  { "RECOVER", 86 },
+  { "RECOVERY_STATUS", 85 },
   { "RESIGN", 21 },
   { "ROLE_ADD", 49 },
   { "ROLE_DELETE", 52 },
@@ -785,15 +787,15 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "TREE_WATCH", 36 },
   { "TXN", 4 },
   { "UNLOCK", 18 },
-  { "UPDATE_CHECK", 77 },
-  { "UPDATE_FETCH", 80 },
-  { "UPDATE_HOLD", 78 },
-  { "UPDATE_INSTALL", 74 },
-  { "UPDATE_PROBE", 81 },
-  { "UPDATE_REBOOT", 75 },
-  { "UPDATE_ROLLBACK", 76 },
-  { "UPDATE_STATUS", 73 },
-  { "UPDATE_UPLOAD", 79 },
+  { "UPDATE_CHECK", 78 },
+  { "UPDATE_FETCH", 81 },
+  { "UPDATE_HOLD", 79 },
+  { "UPDATE_INSTALL", 75 },
+  { "UPDATE_PROBE", 82 },
+  { "UPDATE_REBOOT", 76 },
+  { "UPDATE_ROLLBACK", 77 },
+  { "UPDATE_STATUS", 74 },
+  { "UPDATE_UPLOAD", 80 },
   { "USER_ADD", 42 },
   { "USER_DELETE", 45 },
   { "USER_GET", 43 },
@@ -811,9 +813,9 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  87,
+  88,
   martlet__wire__method__enum_values_by_number,
-  87,
+  88,
   martlet__wire__method__enum_values_by_name,
   10,
   martlet__wire__method__value_ranges,

@@ -26,7 +26,7 @@
 /// output.
 internal import Base
 package import EventLoop
-internal import RPC
+package import RPC
 package import TLS
 internal import Wire
 
@@ -46,6 +46,7 @@ package final class Client {
     private let maximumCalls: Int
     private let credentials: Credentials?
     let keyring: Keyring?
+    let transport: any Transport
     private var open = 0
     private var isClosed = false
     /// Carries writes, if they are to be carried out once.
@@ -56,8 +57,9 @@ package final class Client {
     package init(
         on loop: Loop, _ addresses: [Address], software: String, seed: UInt64 = Loop.seed(),
         maximumCalls: Int = Limits.calls, keyring: Keyring? = nil,
-        credentials: Credentials? = nil
+        credentials: Credentials? = nil, transport: (any Transport)? = nil
     ) {
+        self.transport = transport ?? DirectTransport()
         self.keyring = keyring
         self.maximumCalls = maximumCalls
         self.credentials = credentials
@@ -307,7 +309,7 @@ package final class Client {
         let channel = Channel(
             on: loop, to: address, settings,
             generator: SeededGenerator(seed: seed, name: "channel"),
-            keyring: keyring)
+            keyring: keyring, transport: transport)
         channels[address] = channel
         channel.initialCall = credentials?.initialCall
         channel.onUp = { [weak self] in self?.clusters[address] = $0.clusterID }

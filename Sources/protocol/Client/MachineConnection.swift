@@ -128,7 +128,8 @@ extension Client {
         MachineConnection(
             Channel(
                 on: loop, to: address, settings,
-                generator: SeededGenerator(seed: Loop.seed(), name: "machine"), keyring: keyring),
+                generator: SeededGenerator(seed: Loop.seed(), name: "machine"), keyring: keyring,
+                transport: transport),
             on: loop)
     }
 }

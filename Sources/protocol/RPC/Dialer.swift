@@ -8,7 +8,7 @@ package final class Dialer {
         /// → `dialling` on `start`.
         case idle
         /// → `greeting` when connected, → `pausing` when not.
-        case dialling(Connect)
+        case dialling(cancel: () -> Void)
         /// → `up` with their Hello, → `pausing` without.
         case greeting(Connection)
         /// → `pausing` when it is lost.
@@ -22,6 +22,7 @@ package final class Dialer {
     package let address: Address
     private let settings: Settings
     private let security: Security?
+    private let transport: any Transport
     private var backoff: Backoff
     private var state = State.idle
     private var timer: Timer?
@@ -33,8 +34,9 @@ package final class Dialer {
     /// With `security`, and unless `address` is a unix socket, connections are secret.
     package init(
         on loop: Loop, to address: Address, _ settings: Settings, generator: SeededGenerator,
-        security: Security? = nil
+        security: Security? = nil, transport: any Transport = DirectTransport()
     ) {
+        self.transport = transport
         if case .host = address { self.security = security } else { self.security = nil }
         self.loop = loop
         self.address = address
@@ -76,7 +78,7 @@ package final class Dialer {
         state = .stopped
         timer?.close()
         switch last {
-        case .dialling(let attempt): attempt.cancel()
+        case .dialling(let cancel): cancel()
         case .greeting(let connection), .up(let connection, _): connection.close()
         case .idle, .pausing, .stopped: break
         }
@@ -86,16 +88,16 @@ package final class Dialer {
 
     private func dial() {
         timer?.stop()
-        let attempt = Connect.start(on: loop, to: address, limit: settings.handshake) {
+        let cancel = transport.connect(on: loop, to: address, limit: settings.handshake) {
             self.connected($0)
         }
-        state = .dialling(attempt)
+        state = .dialling(cancel: cancel)
     }
 
-    private func connected(_ outcome: Connect.Outcome) {
+    private func connected(_ outcome: Result<EventLoop.Stream, TransportFailure>) {
         guard case .dialling = state else { return }
         switch outcome {
-        case .failure(let failure): down(nil, failure.description)
+        case .failure(let failure): down(nil, failure.message)
         case .success(let stream): greet(Connection(stream, .caller, settings, security))
         }
     }

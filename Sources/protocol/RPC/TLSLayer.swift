@@ -13,9 +13,12 @@ package struct Security {
     }
 
     /// For a client of `address`. Nil for a unix socket, where the kernel identifies the peer.
-    package init?(_ keyring: Keyring?, dialling address: Address) {
+    package init?(
+        _ keyring: Keyring?, dialling address: Address,
+        over transport: any Transport = DirectTransport()
+    ) {
         guard let keyring, case .host(let host, _) = address else { return nil }
-        self.init(keyring, expecting: .host(host))
+        self.init(keyring, expecting: transport.expectedPeer(at: host))
     }
 }
 

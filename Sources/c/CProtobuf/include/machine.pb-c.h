@@ -29,6 +29,7 @@ typedef struct Martlet__Machine__MachineReachResponse Martlet__Machine__MachineR
 typedef struct Martlet__Machine__MachineDiagnosticsRequest Martlet__Machine__MachineDiagnosticsRequest;
 typedef struct Martlet__Machine__DiagnosticFile Martlet__Machine__DiagnosticFile;
 typedef struct Martlet__Machine__MachineDiagnosticsResponse Martlet__Machine__MachineDiagnosticsResponse;
+typedef struct Martlet__Machine__MachineTunnelRequest Martlet__Machine__MachineTunnelRequest;
 
 
 /* --- enums --- */
@@ -302,6 +303,32 @@ struct  Martlet__Machine__MachineDiagnosticsResponse
     , (char *)protobuf_c_empty_string, 0,NULL }
 
 
+/*
+ * Asks a member to connect to a Martlet port of one of the cluster's machines, for a client that
+ * cannot reach it. It needs a client certificate, but no ticket and no quorum. The call proceeds
+ * like MACHINE_CALL: the first frame is empty and means that the connection is open, `output` has
+ * the bytes from the machine, and MACHINE_INPUT carries the bytes to it. The client speaks TLS with
+ * the machine through the tunnel.
+ * Errors: NOT_PERMITTED for this client or address; OVERLOADED; NO_LEADER if the member cannot
+ * connect, with the cause as the message.
+ */
+struct  Martlet__Machine__MachineTunnelRequest
+{
+  ProtobufCMessage base;
+  /*
+   * HOST:PORT.
+   */
+  char *address;
+  /*
+   * How long the member may try to connect.
+   */
+  uint32_t timeout_ms;
+};
+#define MARTLET__MACHINE__MACHINE_TUNNEL_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_tunnel_request__descriptor) \
+    , (char *)protobuf_c_empty_string, 0 }
+
+
 /* Martlet__Machine__CallTicket methods */
 void   martlet__machine__call_ticket__init
                      (Martlet__Machine__CallTicket         *message);
@@ -568,6 +595,25 @@ Martlet__Machine__MachineDiagnosticsResponse *
 void   martlet__machine__machine_diagnostics_response__free_unpacked
                      (Martlet__Machine__MachineDiagnosticsResponse *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Machine__MachineTunnelRequest methods */
+void   martlet__machine__machine_tunnel_request__init
+                     (Martlet__Machine__MachineTunnelRequest         *message);
+size_t martlet__machine__machine_tunnel_request__get_packed_size
+                     (const Martlet__Machine__MachineTunnelRequest   *message);
+size_t martlet__machine__machine_tunnel_request__pack
+                     (const Martlet__Machine__MachineTunnelRequest   *message,
+                      uint8_t             *out);
+size_t martlet__machine__machine_tunnel_request__pack_to_buffer
+                     (const Martlet__Machine__MachineTunnelRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__MachineTunnelRequest *
+       martlet__machine__machine_tunnel_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__machine_tunnel_request__free_unpacked
+                     (Martlet__Machine__MachineTunnelRequest *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Machine__CallTicket_Closure)
@@ -612,6 +658,9 @@ typedef void (*Martlet__Machine__DiagnosticFile_Closure)
 typedef void (*Martlet__Machine__MachineDiagnosticsResponse_Closure)
                  (const Martlet__Machine__MachineDiagnosticsResponse *message,
                   void *closure_data);
+typedef void (*Martlet__Machine__MachineTunnelRequest_Closure)
+                 (const Martlet__Machine__MachineTunnelRequest *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -632,6 +681,7 @@ extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_response
 extern const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__diagnostic_file__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_diagnostics_response__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__machine_tunnel_request__descriptor;
 
 PROTOBUF_C__END_DECLS
 

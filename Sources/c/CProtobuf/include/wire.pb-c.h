@@ -397,6 +397,10 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS = 148,
   /*
+   * MachineTunnelRequest → stream of MachineOutput, then MachineCallResponse
+   */
+  MARTLET__WIRE__METHOD__MACHINE_TUNNEL = 149,
+  /*
    * Served by martlet-update (update.proto)
    */
   /*

@@ -666,3 +666,53 @@ extension MachineDiagnosticsResponse: @unsafe Packed {
         unsafe raw.files = arena.copy(files)
     }
 }
+
+/// Asks a member to connect to a Martlet port of one of the cluster's machines, for a client that
+/// cannot reach it. It needs a client certificate, but no ticket and no quorum. The call proceeds
+/// like MACHINE_CALL: the first frame is empty and means that the connection is open, `output` has
+/// the bytes from the machine, and MACHINE_INPUT carries the bytes to it. The client speaks TLS
+/// with
+/// the machine through the tunnel.
+/// Errors: NOT_PERMITTED for this client or address; OVERLOADED; NO_LEADER if the member cannot
+/// connect, with the cause as the message.
+package struct MachineTunnelRequest: WireMessage {
+    /// HOST:PORT.
+    package var address: String
+    /// How long the member may try to connect.
+    package var timeoutMs: UInt32
+
+    package init() { self.init(address: "") }
+
+    package init(address: String = "", timeoutMs: UInt32 = 0) {
+        self.address = address
+        self.timeoutMs = timeoutMs
+    }
+}
+
+extension MachineTunnelRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineTunnelRequest: @unsafe Packed {
+    static var name: StaticString { "MachineTunnelRequest" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineTunnelRequest>) {
+        unsafe martlet__machine__machine_tunnel_request__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Machine__MachineTunnelRequest) {
+        self.init()
+        address = unsafe String(unpacking: raw.address)
+        timeoutMs = unsafe raw.timeout_ms
+    }
+
+    func pack(into raw: inout Martlet__Machine__MachineTunnelRequest, _ arena: Arena) {
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.timeout_ms = timeoutMs
+    }
+}

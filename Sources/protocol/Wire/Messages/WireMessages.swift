@@ -183,6 +183,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case machineInput
     /// MachineDiagnosticsRequest → MachineDiagnosticsResponse
     case machineDiagnostics
+    /// MachineTunnelRequest → stream of MachineOutput, then MachineCallResponse
+    case machineTunnel
     /// Served by martlet-update (update.proto)
     case updateStatus
     /// UpdateInstallRequest → UpdateStatusResponse
@@ -289,6 +291,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 146: self = .machineCall
         case 147: self = .machineInput
         case 148: self = .machineDiagnostics
+        case 149: self = .machineTunnel
         case 160: self = .updateStatus
         case 161: self = .updateInstall
         case 162: self = .updateReboot
@@ -382,6 +385,7 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .machineCall: 146
         case .machineInput: 147
         case .machineDiagnostics: 148
+        case .machineTunnel: 149
         case .updateStatus: 160
         case .updateInstall: 161
         case .updateReboot: 162

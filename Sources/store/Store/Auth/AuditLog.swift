@@ -93,7 +93,7 @@ enum Audit {
             .electionObserve, .treeWatch, .treeStatistics, .authStatus, .userGet, .userList,
             .roleGet, .roleList,
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
-            .machineCall, .machineDiagnostics, .secretsKeysStatus,
+            .machineCall, .machineDiagnostics, .machineTunnel, .secretsKeysStatus,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
             .joinStatus, .join, .recoveryStatus, .recover, .joinNewCa, .none, .peer,
