@@ -1,4 +1,5 @@
 internal import CLinux
+internal import EventLoop
 internal import Glibc
 
 /// How this machine is known to others.
@@ -28,25 +29,55 @@ package enum ThisMachine {
         return String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
     }
 
-    /// Its addresses that are not of the loopback, IPv4 first. Those of a link alone, and those of
-    /// container bridges, are left out.
-    package static var addresses: [String] {
+    /// The addresses at which other machines may reach it, IPv4 first.
+    package static var addresses: [String] { interfaces.map(\.address) }
+
+    package static var addressRule: AddressRule {
+        let setting = word(AddressRule.settingFile)
+        return AddressRule(setting: setting.isEmpty ? nil : setting, interfaces: interfaces)
+    }
+
+    /// Nil unless martlet-provision runs and has chosen an address.
+    package static var chosenAddress: String? {
+        let address = word(AddressRule.choiceFile)
+        return address.isEmpty ? nil : address
+    }
+
+    /// The source address of its route to an IP address. Connecting a UDP socket sends nothing.
+    package static func source(towards host: String) -> String? {
+        guard let target = SocketAddress(literal: host, port: 9) else { return nil }
+        let family = target.octets.count == 4 ? AF_INET : AF_INET6
+        let descriptor = socket(family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return nil }
+        defer { close(descriptor) }
+        let status = unsafe target.bytes.withUnsafeBytes { bytes in
+            unsafe connect(
+                descriptor, bytes.baseAddress!.assumingMemoryBound(to: sockaddr.self),
+                socklen_t(bytes.count))
+        }
+        guard status == 0, case .host(let source, _)? = SocketAddress(boundTo: descriptor)?.address
+        else { return nil }
+        return source
+    }
+
+    private static var interfaces: [InterfaceAddress] {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard unsafe getifaddrs(&list) == 0 else { return [] }
         defer { unsafe freeifaddrs(list) }
-        var found: [String] = []
+        var found: [InterfaceAddress] = []
         var next = unsafe list
         while let entry = unsafe next {
             unsafe next = entry.pointee.ifa_next
             let link = unsafe String(cString: entry.pointee.ifa_name)
-            if ["podman", "docker", "cni-podman"].contains(where: link.hasPrefix) { continue }
             let isLoopback = unsafe entry.pointee.ifa_flags & UInt32(IFF_LOOPBACK) != 0
             guard !isLoopback, let address = unsafe literal(entry.pointee.ifa_addr) else {
                 continue
             }
-            if !address.hasPrefix("fe80:") { found.append(address) }
+            let candidate = InterfaceAddress(interface: link, address: address)
+            if candidate.isMachineAddress { found.append(candidate) }
         }
-        return found.filter { !$0.contains(":") } + found.filter { $0.contains(":") }
+        return found.filter { !$0.address.contains(":") }
+            + found.filter { $0.address.contains(":") }
     }
 
     /// How many are connected to a TCP port of it; nil when nobody listens there, as when a container does,
@@ -60,7 +91,7 @@ package enum ThisMachine {
     private static func literal(_ address: UnsafeMutablePointer<sockaddr>?) -> String? {
         guard let address = unsafe address else { return nil }
         let size: Int
-        switch Int32(unsafe address.pointee.sa_family) {
+        switch Int32(unsafe UnsafeRawPointer(address).load(as: sa_family_t.self)) {
         case AF_INET: size = MemoryLayout<sockaddr_in>.size
         case AF_INET6: size = MemoryLayout<sockaddr_in6>.size
         default: return nil

@@ -22,6 +22,7 @@ package final class DaemonContext {
     private var client: Client?
     private var endpointSync: EndpointSync?
     private var monitor: StoreMonitor?
+    private var addressFollower: AddressFollower?
     private var status = "starting"
     /// Why the store cannot be used. It is shown in place of `status`.
     private var storeFailure: String?
@@ -63,6 +64,17 @@ package final class DaemonContext {
         client.onClusterChange { [log] in log.warning("\($0); reading everything again") }
         monitor = StoreMonitor(client) { [weak self] in self?.storeChanged($0) }
         return client
+    }
+
+    /// Calls `onChange` whenever the machine gets another address. Call it while the service starts.
+    package func followAddress(
+        _ settings: StoreSettings, from address: String, onChange: @escaping (String) -> Void
+    ) {
+        addressFollower = AddressFollower(settings, from: address) { [weak self] in
+            self?.log.notice("this machine's address is now \($0)")
+            self?.endpointSync?.reconnect()
+            onChange($0)
+        }
     }
 
     /// An outage is logged when it begins and when it ends; the status line follows its cause.
@@ -129,8 +141,11 @@ package final class DaemonContext {
             HealthEndpoint(service: service, monitor: monitor).serve($0, $1)
         }
         service = try start()
-        let check = Timer(on: loop) { [weak self] _ in self?.checkService() }
-        if notify.isWanted { check.start(every: Limits.serviceCheck) }
+        let check = Timer(on: loop) { [weak self, loop] _ in
+            self?.checkService()
+            self?.addressFollower?.check(at: loop.now)
+        }
+        if notify.isWanted || addressFollower != nil { check.start(every: Limits.serviceCheck) }
         let resident = (
             page, signals, reload, check, Watchdog(on: loop, notify), MemoryTrimmer(on: loop)
         )
@@ -148,6 +163,7 @@ package final class DaemonContext {
     private func stop() {
         notify.stopping("stopping")
         log.info("stopping")
+        addressFollower = nil
         monitor?.close()
         endpointSync?.close()
         service?.stop { [self] in

@@ -13,6 +13,8 @@ enum Limits {
     static let storeCheck = Instant.Span.seconds(3)
     /// How often a service is asked for its health, which systemd is told.
     static let serviceCheck = Instant.Span.seconds(2)
+    /// How often a daemon lists the interfaces, unless martlet-provision does that for it.
+    static let addressLookup = Instant.Span.seconds(10)
     /// The largest request on the metrics port.
     static let metricsRequest = RequestLimits(head: 8 * 1024, headers: 64, body: 8 * 1024)
     /// Open connections on the metrics port. Further ones are closed at once.

@@ -1,5 +1,6 @@
 internal import Base
 internal import EventLoop
+internal import RPC
 internal import Wire
 
 /// Keeps a client's endpoints in sync with the membership, so that it still reaches the store after
@@ -125,6 +126,16 @@ package final class EndpointSync {
         }
         let (callsHere, callsAbroad) = (calls(true), calls(false))
         return places.filter { !$0.isWildcard && ($0.isLoopback ? callsHere : callsAbroad) }
+    }
+
+    /// Replaces the connections to other machines. Those from an address that this machine has lost
+    /// would stay silent until a ping times out.
+    package func reconnect() {
+        for address in client.addresses where !address.isLoopback {
+            guard let channel = client.channels[address] else { continue }
+            client.down(channel, "this machine's address has changed")
+            channel.close()
+        }
     }
 
     package func close() {
