@@ -193,7 +193,7 @@ const ProtobufCMessageDescriptor martlet__catalog__label__descriptor =
   (ProtobufCMessageInit) martlet__catalog__label__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descriptors[15] =
+static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descriptors[17] =
 {
   {
     "service",
@@ -375,10 +375,36 @@ static const ProtobufCFieldDescriptor martlet__catalog__instance__field_descript
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "container_address",
+    16,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Catalog__Instance, container_address),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "container_port",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Catalog__Instance, container_port),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__catalog__instance__field_indices_by_name[] = {
   3,   /* field[3] = address */
   6,   /* field[6] = condition */
+  15,   /* field[15] = container_address */
+  16,   /* field[16] = container_port */
   11,   /* field[11] = labels */
   1,   /* field[1] = machine */
   14,   /* field[14] = minimum */
@@ -396,7 +422,7 @@ static const unsigned martlet__catalog__instance__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__catalog__instance__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 15 }
+  { 0, 17 }
 };
 const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
 {
@@ -406,7 +432,7 @@ const ProtobufCMessageDescriptor martlet__catalog__instance__descriptor =
   "Martlet__Catalog__Instance",
   "martlet.catalog",
   sizeof(Martlet__Catalog__Instance),
-  15,
+  17,
   martlet__catalog__instance__field_descriptors,
   martlet__catalog__instance__field_indices_by_name,
   1,  martlet__catalog__instance__number_ranges,

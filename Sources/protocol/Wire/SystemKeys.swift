@@ -32,6 +32,13 @@ package enum SystemKeys {
     package static let backupStatuses = key("health/backups/")
     package static let backupSeries = key("backups/series")
     package static let backupTarget = key("secrets/.backup-target")
+    /// See proto/network.proto.
+    package static let network = key("network/")
+    package static let networkStatuses = key("network/machines/")
+    package static let networkPlan = key("network/plan/")
+    package static let networkHead = key("network/plan/head")
+    package static let networkPeers = key("network/plan/peers/")
+    package static let serviceRecords = key("network/plan/services/")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")

@@ -98,10 +98,19 @@ struct  Martlet__Catalog__Instance
    * A coordinated reboot leaves at least this many instances of the service healthy.
    */
   uint32_t minimum;
+  /*
+   * The container's address on the container network (network.proto), if it has one. `address` and
+   * `port` remain valid for clients that are not on that network.
+   */
+  char *container_address;
+  /*
+   * The container's port that `port` is forwarded to; 0 if there is none or it is unknown.
+   */
+  uint32_t container_port;
 };
 #define MARTLET__CATALOG__INSTANCE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__catalog__instance__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, MARTLET__CATALOG__SERVICE_TRANSPORT__TCP, MARTLET__CATALOG__SERVICE_CONDITION__HEALTHY, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, MARTLET__CATALOG__SERVICE_TRANSPORT__TCP, MARTLET__CATALOG__SERVICE_CONDITION__HEALTHY, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Catalog__Node

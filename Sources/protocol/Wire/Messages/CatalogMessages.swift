@@ -121,6 +121,12 @@ package struct Instance: WireMessage {
     package var since: UInt64
     /// A coordinated reboot leaves at least this many instances of the service healthy.
     package var minimum: UInt32
+    /// The container's address on the container network (network.proto), if it has one. `address`
+    /// and
+    /// `port` remain valid for clients that are not on that network.
+    package var containerAddress: String
+    /// The container's port that `port` is forwarded to; 0 if there is none or it is unknown.
+    package var containerPort: UInt32
 
     package init() { self.init(service: "") }
 
@@ -139,7 +145,9 @@ package struct Instance: WireMessage {
         labels: [ServiceLabel] = [],
         reason: String = "",
         since: UInt64 = 0,
-        minimum: UInt32 = 0
+        minimum: UInt32 = 0,
+        containerAddress: String = "",
+        containerPort: UInt32 = 0
     ) {
         self.service = service
         self.machine = machine
@@ -156,6 +164,8 @@ package struct Instance: WireMessage {
         self.reason = reason
         self.since = since
         self.minimum = minimum
+        self.containerAddress = containerAddress
+        self.containerPort = containerPort
     }
 }
 
@@ -192,6 +202,8 @@ extension Instance: @unsafe Packed {
         reason = unsafe String(unpacking: raw.reason)
         since = unsafe raw.since
         minimum = unsafe raw.minimum
+        containerAddress = unsafe String(unpacking: raw.container_address)
+        containerPort = unsafe raw.container_port
     }
 
     func pack(into raw: inout Martlet__Catalog__Instance, _ arena: Arena) {
@@ -212,6 +224,8 @@ extension Instance: @unsafe Packed {
         unsafe raw.reason = arena.copy(reason)
         unsafe raw.since = since
         unsafe raw.minimum = minimum
+        unsafe raw.container_address = arena.copy(containerAddress)
+        unsafe raw.container_port = containerPort
     }
 }
 

@@ -624,6 +624,8 @@ package struct MachineRecord: WireMessage {
     package var health: MachineHealth?
     /// Its scheduler runs rollouts when it leads, and knows MachineReachRequest.connect_only.
     package var runsRollouts: Bool
+    /// It starts containers on the container network (network.proto).
+    package var hasNetwork: Bool
 
     package init() { self.init(id: "") }
 
@@ -639,7 +641,8 @@ package struct MachineRecord: WireMessage {
         listen: String = "",
         inventory: VolumeInventory? = nil,
         health: MachineHealth? = nil,
-        runsRollouts: Bool = false
+        runsRollouts: Bool = false,
+        hasNetwork: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -653,6 +656,7 @@ package struct MachineRecord: WireMessage {
         self.inventory = inventory
         self.health = health
         self.runsRollouts = runsRollouts
+        self.hasNetwork = hasNetwork
     }
 }
 
@@ -686,6 +690,7 @@ extension MachineRecord: @unsafe Packed {
         inventory = unsafe VolumeInventory?(unpacking: raw.inventory)
         health = unsafe MachineHealth?(unpacking: raw.health)
         runsRollouts = unsafe raw.runs_rollouts != 0
+        hasNetwork = unsafe raw.has_network != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -702,6 +707,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.inventory = arena.copy(inventory)
         unsafe raw.health = arena.copy(health)
         unsafe raw.runs_rollouts = runsRollouts ? 1 : 0
+        unsafe raw.has_network = hasNetwork ? 1 : 0
     }
 }
 

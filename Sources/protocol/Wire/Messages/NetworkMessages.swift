@@ -1,0 +1,376 @@
+// Made by proto/generate from proto/network.proto. Do not edit.
+
+package import Base
+internal import CProtobuf
+
+package struct NetworkHead: WireMessage {
+    /// Such as "10.24.0.0/13". Empty while no machine wants the container network.
+    package var range: String
+    package var generation: UInt64
+
+    package init() { self.init(range: "") }
+
+    package init(range: String = "", generation: UInt64 = 0) {
+        self.range = range
+        self.generation = generation
+    }
+}
+
+extension NetworkHead {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension NetworkHead: @unsafe Packed {
+    static var name: StaticString { "NetworkHead" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkHead>) {
+        unsafe martlet__network__network_head__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__NetworkHead) {
+        self.init()
+        range = unsafe String(unpacking: raw.range)
+        generation = unsafe raw.generation
+    }
+
+    func pack(into raw: inout Martlet__Network__NetworkHead, _ arena: Arena) {
+        unsafe raw.range = arena.copy(range)
+        unsafe raw.generation = generation
+    }
+}
+
+/// Every machine has one, as soon as any has a NetworkStatus.
+package struct NetworkPeer: WireMessage {
+    /// The machine's last known address. Firewalls admit it, and its tunnel ends there.
+    package var address: String
+    /// A /24 of the range; empty if it has none.
+    package var subnet: String
+    /// WireGuard's, in base64. Empty unless the machine is ready for tunnels.
+    package var publicKey: String
+    /// The largest packet that its uplink allows inside a tunnel; 0 if unknown.
+    package var mtu: UInt32
+    /// Why it gets no subnet or no tunnels; human-readable.
+    package var refusal: String
+
+    package init() { self.init(address: "") }
+
+    package init(
+        address: String = "",
+        subnet: String = "",
+        publicKey: String = "",
+        mtu: UInt32 = 0,
+        refusal: String = ""
+    ) {
+        self.address = address
+        self.subnet = subnet
+        self.publicKey = publicKey
+        self.mtu = mtu
+        self.refusal = refusal
+    }
+}
+
+extension NetworkPeer {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension NetworkPeer: @unsafe Packed {
+    static var name: StaticString { "NetworkPeer" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkPeer>) {
+        unsafe martlet__network__network_peer__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__NetworkPeer) {
+        self.init()
+        address = unsafe String(unpacking: raw.address)
+        subnet = unsafe String(unpacking: raw.subnet)
+        publicKey = unsafe String(unpacking: raw.public_key)
+        mtu = unsafe raw.mtu
+        refusal = unsafe String(unpacking: raw.refusal)
+    }
+
+    func pack(into raw: inout Martlet__Network__NetworkPeer, _ arena: Arena) {
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.subnet = arena.copy(subnet)
+        unsafe raw.public_key = arena.copy(publicKey)
+        unsafe raw.mtu = mtu
+        unsafe raw.refusal = arena.copy(refusal)
+    }
+}
+
+package struct ServiceRecord: WireMessage {
+    /// Empty without a container network, and if all addresses are in use.
+    package var address: String
+    /// A stored unit declares it. Otherwise the service exists only while it has an instance.
+    package var declared: Bool
+    /// The Route label of that unit.
+    package var route: String
+
+    package init() { self.init(address: "") }
+
+    package init(address: String = "", declared: Bool = false, route: String = "") {
+        self.address = address
+        self.declared = declared
+        self.route = route
+    }
+}
+
+extension ServiceRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ServiceRecord: @unsafe Packed {
+    static var name: StaticString { "ServiceRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__ServiceRecord>) {
+        unsafe martlet__network__service_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__ServiceRecord) {
+        self.init()
+        address = unsafe String(unpacking: raw.address)
+        declared = unsafe raw.declared != 0
+        route = unsafe String(unpacking: raw.route)
+    }
+
+    func pack(into raw: inout Martlet__Network__ServiceRecord, _ arena: Arena) {
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.declared = declared ? 1 : 0
+        unsafe raw.route = arena.copy(route)
+    }
+}
+
+/// Ports that are open to clients outside the cluster.
+package struct OpenPort: WireMessage {
+    /// Such as "80/tcp", "6000-6010/udp", "icmp" or "all".
+    package var ports: String
+    /// Address ranges or names of links; empty for any source.
+    package var sources: [String]
+    /// Human-readable.
+    package var reason: String
+
+    package init() { self.init(ports: "") }
+
+    package init(ports: String = "", sources: [String] = [], reason: String = "") {
+        self.ports = ports
+        self.sources = sources
+        self.reason = reason
+    }
+}
+
+extension OpenPort {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension OpenPort: @unsafe Packed {
+    static var name: StaticString { "OpenPort" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__OpenPort>) {
+        unsafe martlet__network__open_port__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__OpenPort) {
+        self.init()
+        ports = unsafe String(unpacking: raw.ports)
+        sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
+        reason = unsafe String(unpacking: raw.reason)
+    }
+
+    func pack(into raw: inout Martlet__Network__OpenPort, _ arena: Arena) {
+        unsafe raw.ports = arena.copy(ports)
+        unsafe raw.n_sources = sources.count
+        unsafe raw.sources = arena.copy(sources)
+        unsafe raw.reason = arena.copy(reason)
+    }
+}
+
+package struct NetworkStatus: WireMessage {
+    package var wantsNetwork: Bool
+    /// The range in its settings; empty if it accepts the cluster's.
+    package var range: String
+    package var publicKey: String
+    /// The subnet that it has used so far. It keeps that after a restore, if no other machine has
+    /// it.
+    package var subnet: String
+    package var mtu: UInt32
+    /// Why the network or the firewall could not be set up; human-readable.
+    package var failure: String
+    /// The machines that do not answer through their tunnels.
+    package var unreachable: [String]
+    /// The machines that answer small packets only.
+    package var dropsLargePackets: [String]
+    /// The firewall's rules are in the kernel, with these ports.
+    package var hasFirewall: Bool
+    package var openPorts: [OpenPort]
+
+    package init() { self.init(wantsNetwork: false) }
+
+    package init(
+        wantsNetwork: Bool = false,
+        range: String = "",
+        publicKey: String = "",
+        subnet: String = "",
+        mtu: UInt32 = 0,
+        failure: String = "",
+        unreachable: [String] = [],
+        dropsLargePackets: [String] = [],
+        hasFirewall: Bool = false,
+        openPorts: [OpenPort] = []
+    ) {
+        self.wantsNetwork = wantsNetwork
+        self.range = range
+        self.publicKey = publicKey
+        self.subnet = subnet
+        self.mtu = mtu
+        self.failure = failure
+        self.unreachable = unreachable
+        self.dropsLargePackets = dropsLargePackets
+        self.hasFirewall = hasFirewall
+        self.openPorts = openPorts
+    }
+}
+
+extension NetworkStatus {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension NetworkStatus: @unsafe Packed {
+    static var name: StaticString { "NetworkStatus" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkStatus>) {
+        unsafe martlet__network__network_status__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__NetworkStatus) {
+        self.init()
+        wantsNetwork = unsafe raw.wants_network != 0
+        range = unsafe String(unpacking: raw.range)
+        publicKey = unsafe String(unpacking: raw.public_key)
+        subnet = unsafe String(unpacking: raw.subnet)
+        mtu = unsafe raw.mtu
+        failure = unsafe String(unpacking: raw.failure)
+        unreachable = unsafe Array(unpacking: raw.unreachable, raw.n_unreachable)
+        dropsLargePackets = unsafe Array(unpacking: raw.drops_large_packets, raw.n_drops_large_packets)
+        hasFirewall = unsafe raw.has_firewall != 0
+        openPorts = unsafe Array(unpacking: raw.open_ports, raw.n_open_ports)
+    }
+
+    func pack(into raw: inout Martlet__Network__NetworkStatus, _ arena: Arena) {
+        unsafe raw.wants_network = wantsNetwork ? 1 : 0
+        unsafe raw.range = arena.copy(range)
+        unsafe raw.public_key = arena.copy(publicKey)
+        unsafe raw.subnet = arena.copy(subnet)
+        unsafe raw.mtu = mtu
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.n_unreachable = unreachable.count
+        unsafe raw.unreachable = arena.copy(unreachable)
+        unsafe raw.n_drops_large_packets = dropsLargePackets.count
+        unsafe raw.drops_large_packets = arena.copy(dropsLargePackets)
+        unsafe raw.has_firewall = hasFirewall ? 1 : 0
+        unsafe raw.n_open_ports = openPorts.count
+        unsafe raw.open_ports = arena.copy(openPorts)
+    }
+}
+
+package struct SavedRecord: WireMessage {
+    package var key: [UInt8]
+    package var value: [UInt8]
+
+    package init() { self.init(key: []) }
+
+    package init(key: [UInt8] = [], value: [UInt8] = []) {
+        self.key = key
+        self.value = value
+    }
+}
+
+extension SavedRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SavedRecord: @unsafe Packed {
+    static var name: StaticString { "SavedRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecord>) {
+        unsafe martlet__network__saved_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__SavedRecord) {
+        self.init()
+        key = unsafe [UInt8](unpacking: raw.key)
+        value = unsafe [UInt8](unpacking: raw.value)
+    }
+
+    func pack(into raw: inout Martlet__Network__SavedRecord, _ arena: Arena) {
+        unsafe raw.key = arena.copy(key)
+        unsafe raw.value = arena.copy(value)
+    }
+}
+
+/// A machine's copy of system keys, for use without the store.
+package struct SavedRecords: WireMessage {
+    package var records: [SavedRecord]
+
+    package init() { self.init(records: []) }
+
+    package init(records: [SavedRecord] = []) {
+        self.records = records
+    }
+}
+
+extension SavedRecords {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension SavedRecords: @unsafe Packed {
+    static var name: StaticString { "SavedRecords" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecords>) {
+        unsafe martlet__network__saved_records__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Network__SavedRecords) {
+        self.init()
+        records = unsafe Array(unpacking: raw.records, raw.n_records)
+    }
+
+    func pack(into raw: inout Martlet__Network__SavedRecords, _ arena: Arena) {
+        unsafe raw.n_records = records.count
+        unsafe raw.records = arena.copy(records)
+    }
+}
