@@ -154,7 +154,7 @@ let package = Package(
         library("host/BootSlots", ["Base"]),
         library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
-        library("host/UnitFiles", ["Base"]),
+        library("host/UnitFiles", ["Containers", "Base"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
         library("host/ObjectStorage", ["Fetch", "Daemon", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
@@ -166,7 +166,11 @@ let package = Package(
                 "Base", argumentParser,
             ]),
         // cluster
-        library("cluster/ClusterModel", ["Volumes", "UnitFiles", "Wire", "Base"]),
+        library("cluster/NetworkModel", ["UnitFiles", "Wire", "Base"]),
+        library(
+            "cluster/NetworkAllocation",
+            ["ClusterModel", "NetworkModel", "Offers", "UnitFiles", "Wire", "Base"]),
+        library("cluster/ClusterModel", ["NetworkModel", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/ClusterOperations",
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
@@ -185,13 +189,17 @@ let package = Package(
             ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
         library(
             "cluster/Problems",
-            ["ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus", "Wire", "Base"]),
+            [
+                "NetworkModel", "ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus",
+                "Wire", "Base",
+            ]),
         library(
             "cluster/Plans",
             ["ClusterModel", "Placement", "Records", "UnitFiles", "Volumes", "Wire", "Base"]),
         library(
             "cluster/RolloutEngine",
             [
+                "NetworkModel",
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
                 "UnitFiles", "Wire", "Base",
             ]),
@@ -235,11 +243,14 @@ let package = Package(
             ]),
         // discovery
         library("discovery/DNS", ["CDNS", "Base"]),
-        library("discovery/Catalog", ["Wire", "Base"]),
+        library("discovery/Catalog", ["NetworkModel", "Wire", "Base"]),
         library("discovery/KeysAPI", ["Wire", "Base"]),
         library("discovery/GatewayAPI", ["KeysAPI", "Wire", "Base"]),
-        library("discovery/Names", ["Catalog", "DNS", "Wire", "Base"]),
+        library("discovery/Names", ["NetworkModel", "Catalog", "DNS", "Wire", "Base"]),
         library("discovery/Balance", ["Wire", "Base"]),
+        library(
+            "discovery/HostNetwork",
+            ["Catalog", "Balance", "NetworkModel", "UnitFiles", "Wire", "Base"]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
         library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
@@ -251,12 +262,14 @@ let package = Package(
         library(
             "discovery/DiscoveryConfig",
             [
+                "HostNetwork", "NetworkModel", "UnitFiles",
                 "Balance", "DNS", "Offers", "DaemonMain", "Daemon", "EventLoop", "Base",
                 argumentParser,
             ]),
         program(
             "discovery/martlet-discovery",
             [
+                "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Base", "Balance",
@@ -276,6 +289,7 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
+                "NetworkModel", "NetworkAllocation",
                 "RolloutEngine", "UserOperations", "Prometheus", "ClusterOperations", "Fetch",
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
@@ -318,7 +332,7 @@ let package = Package(
                 "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
-        library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
+        library("provision/CloudConfig", ["NetworkModel", "UnitFiles", "CZlib", "YAML", "Base"]),
         library(
             "provision/DataSources",
             ["CloudConfig", "Daemon", "Fetch", "EventLoop", "YAML", "Base"]),
@@ -327,7 +341,10 @@ let package = Package(
             ["CloudConfig", "DataSources", "BootSlots", "Daemon", "EventLoop", "Base"]),
         library(
             "provision/Provisioner",
-            ["CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS", "Base"]),
+            [
+                "NetworkModel", "CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS",
+                "Base",
+            ]),
         library(
             "provision/Join",
             ["ClusterModel", "Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
@@ -348,6 +365,7 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
+                "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
                 "Client", "RPC", "EventLoop", "Wire", "Base", argumentParser,
@@ -379,6 +397,8 @@ let package = Package(
         library(
             "cli/ServiceCommands",
             [
+                "ClusterModel", "ClusterOperations", "HostNetwork", "Daemon", "UnitFiles",
+                "ClusterQueries", "NetworkModel",
                 "CommandBase", "Balance", "Catalog", "DNS", "Offers", "TemplateFiles", "Templates",
                 "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),

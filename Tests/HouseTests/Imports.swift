@@ -16,7 +16,8 @@ enum Layers {
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
         "UserOperations",
-        "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups",
+        "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
+        "NetworkAllocation", "HostNetwork",
     ]
 
     /// The system modules that all other targets may import.

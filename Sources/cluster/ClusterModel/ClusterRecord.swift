@@ -1,4 +1,5 @@
 internal import Base
+package import NetworkModel
 internal import Volumes
 package import Wire
 
@@ -25,6 +26,9 @@ package enum ClusterRecord: Equatable, Sendable {
     case webhookStatus(WebhookStatus?)
     case backups(of: String, BackupStatus?)
     case caRotation(isUnfinished: Bool)
+    case networkStatus(of: String, NetworkStatus?)
+    /// `NetworkPlan` decodes these.
+    case networkPlan(key: [UInt8], value: [UInt8]?)
 
     /// `value` is nil for a deleted key. Fails for a key that this version does not know.
     package init?(key: [UInt8], value: [UInt8]?) {
@@ -54,7 +58,7 @@ package enum ClusterRecord: Equatable, Sendable {
         case .provisioning: return .provisioning(of: name, ProvisioningStatus(stored: value))
         case .services: return InstanceID(rest).map { .instance($0, Instance(stored: value)) }
         case .nodes: return .node(name, NodeRecord(stored: value))
-        case .updates, .health: return decodeNested(key, value)
+        case .updates, .health, .network: return decodeNested(key, value)
         }
     }
 
@@ -65,6 +69,10 @@ package enum ClusterRecord: Equatable, Sendable {
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)
                 ? String(decoding: key.dropFirst(prefix.count), as: UTF8.self) : nil
+        }
+        if key.starts(with: SystemKeys.networkPlan) { return .networkPlan(key: key, value: value) }
+        if let machine = name(SystemKeys.networkStatuses) {
+            return .networkStatus(of: machine, NetworkStatus(stored: value))
         }
         return name(SystemKeys.updateRecords).map { .update(of: $0, .init(stored: value)) }
             ?? name(SystemKeys.problems).map { .problem($0, .init(stored: value)) }
@@ -89,6 +97,8 @@ package struct InstanceID: Hashable, Comparable, Sendable {
     package var machine: String
     package var unit: String
     package var port: String
+
+    package var serviceID: ServiceID { ServiceID(service, of: unit) }
 
     fileprivate init?(_ name: ArraySlice<UInt8>) {
         let parts = name.split(separator: UInt8(ascii: "/")).map {

@@ -1,3 +1,4 @@
+package import NetworkModel
 internal import Volumes
 package import Wire
 
@@ -33,6 +34,11 @@ package struct ClusterView: Equatable, Sendable {
     /// The mod revisions of those two.
     package private(set) var rolloutRevisions: [RolloutKind: Int64] = [:]
 
+    package var network = NetworkPlan()
+    /// The mod revision of the plan's head.
+    package private(set) var networkRevision: Int64 = 0
+    package var networkStatuses: [String: NetworkStatus] = [:]
+
     package var problemRecords: [String: ProblemRecord] = [:]
     package var webhookStatus: WebhookStatus?
     package var backups: [String: BackupStatus] = [:]
@@ -48,6 +54,9 @@ package struct ClusterView: Equatable, Sendable {
     package mutating func apply(_ pair: KeyValue, _ value: [UInt8]?) {
         if let kind = RolloutKind(key: pair.key) {
             rolloutRevisions[kind] = value == nil ? nil : pair.modRevision
+        }
+        if pair.key == SystemKeys.networkHead {
+            networkRevision = value == nil ? 0 : pair.modRevision
         }
         apply(pair.key, value)
     }
@@ -81,6 +90,8 @@ package struct ClusterView: Equatable, Sendable {
         case .webhookStatus(let status): webhookStatus = status
         case .backups(let name, let status): backups[name] = status
         case .caRotation(let isUnfinished): isRotatingCA = isUnfinished
+        case .networkStatus(let name, let status): networkStatuses[name] = status
+        case .networkPlan(let key, let value): network.apply(key, value)
         }
     }
 
@@ -98,6 +109,7 @@ package struct ClusterView: Equatable, Sendable {
         case .machines: machines = [:]
         case .marks: marks = [:]
         case .nodes: nodes = [:]
+        case .network: (network, networkStatuses, networkRevision) = (NetworkPlan(), [:], 0)
         case .provisioning: provisioning = [:]
         case .reboots: rebootLocks = [:]
         case .updates:

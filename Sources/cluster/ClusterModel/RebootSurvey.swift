@@ -1,4 +1,5 @@
 internal import Base
+internal import NetworkModel
 package import Wire
 
 /// The disruption budget of machines: whether one may go down, given the store's members and the
@@ -68,7 +69,7 @@ package struct RebootSurvey: Equatable, Sendable {
     package func serviceObstacle(for machine: String, moving: Set<String> = []) -> String? {
         for own in instances where own.machine == machine && own.condition == .healthy {
             guard !moving.contains(own.unit) else { continue }
-            let others = instances.filter { $0.service == own.service && $0.machine != machine }
+            let others = instances.filter { $0.serviceID == own.serviceID && $0.machine != machine }
             let healthy = others.count {
                 $0.condition == .healthy
                     && (!goingDown.contains($0.machine) || moving.contains($0.unit))

@@ -3,7 +3,7 @@ internal import Wire
 /// A range of system keys that is read, watched and permitted as a whole; see proto/.
 package enum RecordKind: CaseIterable, Sendable {
     case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
-    case volumes, reboots, updates, provisioning, nodes, health
+    case volumes, reboots, updates, provisioning, nodes, health, network
 
     /// What every question about units and machines needs.
     package static let scheduling: [RecordKind] = [
@@ -31,6 +31,7 @@ package enum RecordKind: CaseIterable, Sendable {
         case .provisioning: SystemKeys.provisioning
         case .nodes: SystemKeys.nodes
         case .health: SystemKeys.health
+        case .network: SystemKeys.network
         }
     }
 
@@ -42,7 +43,8 @@ package enum RecordKind: CaseIterable, Sendable {
         case .units, .reports, .verdicts, .jobs, .rollingUpdates, .volumes:
             return prefix + Array("\(namespace):".utf8)
         case .assignments: return nil
-        case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health:
+        case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health,
+            .network:
             return prefix
         }
     }

@@ -269,6 +269,9 @@ extension Placement {
         }
         guard !kinds[kind].isPlain else { return }
         for port in kinds[kind].need.ports { ports[port, default: HostCounts()].count(host, sign) }
+        for port in kinds[kind].need.fixedPorts {
+            fixedPorts[port, default: HostCounts()].count(host, sign)
+        }
         for rule in kinds[kind].need.marks { rules[rule].named.count(host, sign) }
         for rule in kinds[kind].conflicts { rules[rule].minded.count(host, sign) }
         for rule in kinds[kind].replaces { rules[rule].chased.count(host, sign) }

@@ -24,6 +24,9 @@ extension Need {
     func including(_ earlier: UnitSpec) -> Need {
         var need = self
         need.ports += earlier.ports.filter { !ports.contains($0) }
+        need.fixedPorts += earlier.ports.filter {
+            !(fixedPorts + earlier.optionalPorts).contains($0)
+        }
         need.conflicts += earlier.conflicts.filter { !conflicts.contains($0) }
         return need
     }

@@ -46,6 +46,7 @@ package struct Machine: Equatable, Sendable {
     /// Thousandths of a core, and bytes.
     package var cpu: Int
     package var memory: Int
+    package var hasNetwork = false
     package var isCordoned = false
     package var isDraining = false
     /// Nil: it does not say.
@@ -102,6 +103,8 @@ struct Host: Equatable, Sendable {
     var machine: Machine?
     /// Since when; nil until somebody asks.
     var lost: Instant?
+    /// It stays as it was while the machine is gone.
+    var hasNetwork = false
     var jobs: [Int32] = []
     /// Those here whose new text needs more room than there is.
     var cramped: [Int32] = []

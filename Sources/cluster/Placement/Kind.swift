@@ -12,6 +12,8 @@ struct Need: Hashable, Sendable {
     var cpu: Int
     var memory: Int
     var ports: [UInt16]
+    /// Those that it needs on a machine with the container network.
+    var fixedPorts: [UInt16]
     var spread: String?
     var packs: Bool
     var prefer: [Requirement]
@@ -37,6 +39,7 @@ struct Need: Hashable, Sendable {
         cpu = unitSpec.cpu
         memory = unitSpec.memory
         ports = unitSpec.ports
+        fixedPorts = unitSpec.ports.filter { !unitSpec.optionalPorts.contains($0) }
         spread = unitSpec.spread
         packs = unitSpec.packs
         prefer = unitSpec.prefer
@@ -50,6 +53,8 @@ struct Need: Hashable, Sendable {
         drain = unitSpec.drain
         self.marks = marks
     }
+
+    func ports(onNetwork: Bool) -> [UInt16] { onNetwork ? fixedPorts : ports }
 }
 
 /// What a unit takes of a machine.

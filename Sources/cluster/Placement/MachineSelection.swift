@@ -142,7 +142,8 @@ extension Placement {
     mutating func vacancies(for kind: Int32, _ host: Int) -> Int {
         guard suits(kind, host), neighbour(kind, host, nil) == nil else { return 0 }
         let places = machines.capacities[host].slots(for: kinds[kind].weight)
-        return kinds[kind].need.ports.isEmpty ? places : min(1, places)
+        let needed = kinds[kind].need.ports(onNetwork: machines.hosts[host].hasNetwork)
+        return needed.isEmpty ? places : min(1, places)
     }
 
     private mutating func consider(_ job: Int, _ kind: Int32, _ host: Int, _ choice: inout Choice) {
@@ -282,7 +283,9 @@ extension Placement {
 
     /// What cannot be there twice; `own` is 1 when it is there itself.
     private mutating func clash(_ kind: Int32, _ host: Int, _ own: Int) -> Obstacle? {
-        for port in kinds[kind].need.ports where (ports[port]?[host] ?? 0) > own { return .port }
+        let onNetwork = machines.hosts[host].hasNetwork
+        for port in kinds[kind].need.ports(onNetwork: onNetwork)
+        where ((onNetwork ? fixedPorts : ports)[port]?[host] ?? 0) > own { return .port }
         let marks = kinds[kind].need.marks
         for rule in kinds[kind].conflicts
         where rules[rule].named[host] > (marks.contains(rule) ? own : 0) {
@@ -304,7 +307,9 @@ extension Placement {
             guard other != job, let theirs = jobs[other].assignments[on: host]?.kind,
                 !isKept || !isLeaving(other, host)
             else { return false }
-            return kinds[kind].need.ports.contains(where: kinds[theirs].need.ports.contains)
+            let onNetwork = machines.hosts[host].hasNetwork
+            return kinds[kind].need.ports(onNetwork: onNetwork)
+                .contains(where: kinds[theirs].need.ports(onNetwork: onNetwork).contains)
                 || kinds[kind].conflicts.contains(where: kinds[theirs].need.marks.contains)
                 || kinds[theirs].conflicts.contains(where: kinds[kind].need.marks.contains)
         }

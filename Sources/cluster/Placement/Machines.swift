@@ -43,6 +43,7 @@ struct Machines: Equatable, Sendable {
     mutating func set(_ host: Int, _ machine: Machine?, at now: Instant) {
         let old = hosts[host].machine
         hosts[host].machine = machine
+        if let machine { hosts[host].hasNetwork = machine.hasNetwork }
         hosts[host].lost = machine == nil ? now : nil
         hereCount += (machine == nil ? 0 : 1) - (old == nil ? 0 : 1)
         changes += 1

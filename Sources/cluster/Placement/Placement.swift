@@ -126,6 +126,7 @@ package struct Placement: Equatable, Sendable {
     /// Units with data that may have an assignment and no binding.
     var adoptions: [Int] = []
     var ports: [UInt16: HostCounts] = [:]
+    var fixedPorts: [UInt16: HostCounts] = [:]
     /// Somebody wants them, and nobody here can read how.
     private var unclear: Set<String> = []
     /// Those that are to be everywhere, and machines that they were not looked at for.

@@ -11,7 +11,7 @@ package struct MachineRemoval {
     /// `identityKey`, the machine keeps its identity.
     package init(
         of machine: String, _ view: ClusterView, onlyIfOffline: Bool, withProvisioning: Bool,
-        identityKey: [UInt8]?
+        withNetwork: Bool = false, identityKey: [UInt8]?
     ) {
         let name = Array(machine.utf8)
         let assignments = view.locations.keys.sorted().filter { unit in
@@ -19,6 +19,7 @@ package struct MachineRemoval {
         }.map { SystemKeys.assignments + name + Array("/\($0)".utf8) }
         var folders = [SystemKeys.machineMarks, SystemKeys.reboots, SystemKeys.updateRecords]
         if withProvisioning { folders += [SystemKeys.provisioning, SystemKeys.changeReports] }
+        if withNetwork { folders.append(SystemKeys.networkStatuses) }
         let records = folders.map { $0 + name } + (identityKey.map { [$0] } ?? [])
         let guards =
             onlyIfOffline ? [GuardedWrite(key: SystemKeys.machines + name, revision: 0)] : []

@@ -128,18 +128,21 @@ package struct UnitChange {
     /// `stored` is called only if a new or changed file has a route or a host port.
     package static func portConflicts(
         in changes: [UnitChange], stored: () -> [String: StoredUnitSpec]
-    ) -> [String] {
+    ) -> (warnings: [String], refusal: String?) {
         let changes = changes.filter { $0.new?.text != $0.old?.spec.text }
         let new = changes.compactMap { change in
             change.new.map { PortClaims($0.text, of: change.name) }
         }
-        guard !new.allSatisfy(\.isEmpty) else { return [] }
+        guard !new.allSatisfy(\.isEmpty) else { return ([], nil) }
         let changed = Set(changes.map(\.name.description))
         let others = stored().filter { !changed.contains($0.key) }.sorted { $0.key < $1.key }
             .compactMap { name, unit in
                 (try? UnitName(name)).map { PortClaims(unit.spec.text, of: $0) }
             }
-        return PortClaims.conflicts(of: new, with: others).map { "\($0)" }
+        return (
+            PortClaims.conflicts(of: new, with: others),
+            PortClaims.sharedRoute(of: new, with: others)
+        )
     }
 }
 

@@ -15,6 +15,8 @@ enum Limits {
     /// A unit that has failed must be healthy for this long before its problem ends.
     static let unitSteady = Instant.Span.seconds(10)
     static let serviceDown = Instant.Span.seconds(10)
+    /// By then a machine that has crashed is offline, which explains its tunnels.
+    static let tunnelDown = Instant.Span.seconds(10)
     /// A service that waits for a reboot or a start is a warning after this long without an instance.
     static let plannedOutage = Instant.Span.seconds(120)
     /// The scheduler, or a machine that joins, may take this long to act.

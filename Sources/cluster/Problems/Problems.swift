@@ -45,7 +45,7 @@ extension ClusterView {
         var units = UnitRules(self, reboots, at: now)
         return storeFindings(reboots, at: now) + machineFindings(reboots)
             + certificateFindings(at: now) + units.findings() + jobFindings(at: now)
-            + updateFindings + backupFindings(at: now)
+            + updateFindings + backupFindings(at: now) + networkFindings(reboots)
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before.

@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import NetworkModel
 internal import Offers
 internal import Wire
 
@@ -25,14 +26,13 @@ struct ServiceRules {
     /// The names of the services of each stored unit file, if they are the same for all instances.
     private var declared: [String: [String]] = [:]
 
-    private static let sectionStart = Array("[X-Service".utf8)
-
     init(_ view: ClusterView) {
         self.view = view
         for (id, instance) in view.instances {
             if instance.condition == .healthy { serving.insert(id.unit) }
             let isScheduled = instance.condition == .healthy || view.locations[id.unit] != nil
-            tallies[id.service, default: Tally()].add(instance, isScheduled: isScheduled)
+            tallies[id.serviceID.description, default: Tally()].add(
+                instance, isScheduled: isScheduled)
         }
     }
 
@@ -52,10 +52,9 @@ struct ServiceRules {
         let owner = view.owner(of: unit)
         if let names = declared[owner] { return names }
         let text = Array(desired.text.utf8)
-        let isDeclaring = text.indices.contains {
-            text[$0] == UInt8(ascii: "[") && text[$0...].starts(with: ServiceRules.sectionStart)
-        }
-        let names = isDeclaring ? ServiceSections([(unit, text)], unit: unit).names : []
+        let isDeclaring = ServiceSections.mayDeclare(text)
+        let services = isDeclaring ? ServiceSections([(unit, text)], unit: unit).declared : []
+        let names = services.map { ServiceID($0.name, of: unit).description }
         if owner != unit, !isDeclaring || !text.contains(UInt8(ascii: "%")) {
             declared[owner] = names
         }

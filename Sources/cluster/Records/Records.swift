@@ -153,6 +153,7 @@ extension Machine {
             name: name, id: record.id,
             labels: record.labels(marked: mark).map { .init($0.name, $0.value) },
             cpu: Int(record.cpu), memory: Int(clamping: record.memory))
+        hasNetwork = record.hasNetwork
         isCordoned = mark?.cordoned ?? false
         isDraining = mark?.draining ?? false
         load = record.load.map { Load($0) }

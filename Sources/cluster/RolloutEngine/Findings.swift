@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import NetworkModel
 internal import Problems
 internal import Wire
 
@@ -22,7 +23,7 @@ struct Findings {
     /// a rollout up, but proves nothing against it.
     private static let symptoms: Set<Problem.Kind> = [
         .daemonFailed, .provisioningFailed, .crashLoop, .unitFailed, .unitUnhealthy,
-        .unitNeverHealthy, .unitExited, .serviceUnreachable,
+        .unitNeverHealthy, .unitExited, .serviceUnreachable, .tunnelDown, .largePacketsDropped,
     ]
 
     init(_ cluster: ClusterView, _ rollout: ReleaseRollout, at time: UInt64) {
@@ -103,11 +104,17 @@ extension RolloutTrial {
 }
 
 extension ClusterView {
-    /// A route that fails belongs to a machine at either of its ends.
+    /// A route or a tunnel that fails belongs to a machine at either of its ends.
     fileprivate func locating(_ problem: Problem, among machines: Set<String>) -> Problem {
+        if [.tunnelDown, .largePacketsDropped].contains(problem.kind) {
+            let status = networkStatuses[problem.subject.name] ?? NetworkStatus()
+            let ends = [problem.subject.name] + status.unreachable + status.dropsLargePackets
+            return ends.first(where: machines.contains).map(problem.on) ?? problem
+        }
         guard problem.kind == .serviceUnreachable else { return problem }
         let service = problem.subject.name
-        let hosts = instances.keys.filter { $0.service == service }.map(\.machine).sorted()
+        let hosts = instances.keys.filter { $0.serviceID.description == service }.map(\.machine)
+            .sorted()
         let callers = nodes.filter { $0.value.unreachable.contains(service) }.keys.sorted()
         return (hosts + callers).first(where: machines.contains).map(problem.on) ?? problem
     }

@@ -74,7 +74,7 @@ package struct TimelineRecorder: Sendable {
         case .rollout(_, let record): (.update, "", nil, rollout(record))
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
-            .webhookStatus, .backups, .caRotation:
+            .webhookStatus, .backups, .caRotation, .networkStatus, .networkPlan:
             nil
         }
     }

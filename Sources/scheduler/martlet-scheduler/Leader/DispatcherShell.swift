@@ -18,6 +18,7 @@ final class DispatcherShell {
     private let notifier: ProblemNotifier
     private let bans: BanPublisher
     private let rollouts: RolloutDriver
+    private let network: NetworkPlanWriter
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -29,7 +30,11 @@ final class DispatcherShell {
         prober = ReachabilityProber(client)
         timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
         mirror = ClusterMirror(client, RecordKind.allCases)
-        mirror.onNotice = timeline.handle
+        network = NetworkPlanWriter(client, mirror, log) { [runner] in runner.core.isLeading }
+        mirror.onNotice = { [timeline, weak network] in
+            timeline.handle($0)
+            network?.handle($0)
+        }
         notifier = ProblemNotifier(client, mirror, machine: options.machine, log) { [runner] in
             runner.core.leadership
         }
@@ -44,6 +49,7 @@ final class DispatcherShell {
     }
 
     private func perform(_ effect: Dispatcher.Effect) {
+        network.checkLeadership()
         switch effect {
         case .store(let effect): store.perform(effect)
         case .probe(let probe):
@@ -72,6 +78,7 @@ final class DispatcherShell {
         timeline.close()
         notifier.close()
         bans.close()
+        network.close()
         rollouts.close()
         onStopped = then
         runner.send(.stop)

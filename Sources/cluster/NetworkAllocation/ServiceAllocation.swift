@@ -1,0 +1,126 @@
+internal import Base
+internal import ClusterModel
+internal import NetworkModel
+internal import Offers
+internal import UnitFiles
+internal import Wire
+
+/// The records of the services that stored units declare or that have instances.
+struct ServiceAllocation: Sendable {
+    private struct Parsed: Sendable {
+        var desired: UnitWish
+        var routes: [(id: ServiceID, route: String)]
+    }
+
+    private var parsed: [String: Parsed] = [:]
+    private var unusedSince: [ServiceID: Instant] = [:]
+
+    /// Clients may still have the address of a service that is gone, and it may come back.
+    private static let retention = Instant.Span.seconds(3_600)
+
+    mutating func records(_ view: ClusterView, range: AddressRange?, at now: Instant)
+        -> [ServiceID: ServiceRecord]
+    {
+        let old = view.network.services
+        var records = declarations(view)
+        ServiceAllocation.resolveSharedRoutes(&records, old)
+        guard let range else { return records }
+        for instance in view.instances.keys where ServiceRegistration.isName(instance.service) {
+            let id = instance.serviceID
+            if records[id] == nil { records[id] = ServiceRecord() }
+        }
+        let unused = old.keys.filter { records[$0] == nil }.sorted()
+        unusedSince = Dictionary(uniqueKeysWithValues: unused.map { ($0, unusedSince[$0] ?? now) })
+        let hasRoom = records.count + unused.count <= range.serviceRange.count - 2
+        for id in unused where hasRoom && now.since(unusedSince[id]!) < ServiceAllocation.retention
+        {
+            records[id] = ServiceRecord()
+        }
+        ServiceAllocation.assignAddresses(&records, old, in: range.serviceRange)
+        return records
+    }
+
+    private mutating func declarations(_ view: ClusterView) -> [ServiceID: ServiceRecord] {
+        var records: [ServiceID: ServiceRecord] = [:]
+        var current: [String: Parsed] = [:]
+        for (unit, desired) in view.desiredStates.sorted(by: { $0.key < $1.key }) {
+            let entry =
+                parsed[unit].flatMap { $0.desired == desired ? $0 : nil }
+                ?? ServiceAllocation.parse(unit, desired)
+            current[unit] = entry
+            for (id, route) in entry.routes where records[id]?.route.isEmpty != false {
+                records[id] = ServiceRecord(declared: true, route: route)
+            }
+        }
+        parsed = current
+        return records
+    }
+
+    /// A template whose services are named after its instances declares those of each counted instance.
+    private static func parse(_ unit: String, _ desired: UnitWish) -> Parsed {
+        let text = Array(desired.text.utf8)
+        guard ServiceSections.mayDeclare(text), let name = UnitName(exactly: unit) else {
+            return Parsed(desired: desired, routes: [])
+        }
+        let read = { (name: UnitName) in
+            ServiceSections([(unit, text)], unit: name.description).declared
+        }
+        var services = read(name.isTemplate ? name.instance(1) : name)
+        if name.isTemplate, services.map(\.name) != read(name.instance(2)).map(\.name) {
+            let count = desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
+            services = (0..<min(count, 4_096)).flatMap { read(name.instance($0 + 1)) }
+        }
+        let routes = services.map { service in
+            (
+                ServiceID(service.name, of: unit),
+                service.labels.first { $0.name == "Route" }?.value ?? ""
+            )
+        }
+        return Parsed(desired: desired, routes: routes)
+    }
+
+    /// A route stays with the namespace that had it first, so that all machines agree on its service.
+    private static func resolveSharedRoutes(
+        _ records: inout [ServiceID: ServiceRecord], _ old: [ServiceID: ServiceRecord]
+    ) {
+        let claims = records.keys.sorted().compactMap { id in
+            RouteAddress(records[id]!.route).map {
+                (id: id, address: $0, isHeld: RouteAddress(old[id]?.route ?? "") == $0)
+            }
+        }
+        var owners: [RouteAddress: String] = [:]
+        for (id, address, _) in claims.filter(\.isHeld) + claims.filter({ !$0.isHeld }) {
+            if owners[address] == nil { owners[address] = id.namespace }
+            if owners[address] != id.namespace { records[id]?.route = "" }
+        }
+    }
+
+    /// A new address is derived from the name, so that it is rarely one that another service has had.
+    private static func assignAddresses(
+        _ records: inout [ServiceID: ServiceRecord], _ old: [ServiceID: ServiceRecord],
+        in range: AddressRange
+    ) {
+        let all = records.keys.sorted()
+        let ids = all.filter { records[$0]!.declared } + all.filter { !records[$0]!.declared }
+        let owners = ids.map { id in
+            RouteAddress(records[id]!.route)
+                .flatMap { $0.isImported ? "\(id.namespace) \($0.host)" : nil } ?? id.description
+        }
+        var (addresses, taken) = ([String: IPv4Address](), Set<IPv4Address>())
+        for (id, owner) in zip(ids, owners) where addresses[owner] == nil {
+            guard let address = IPv4Address(old[id]?.address ?? ""), range.contains(address),
+                taken.insert(address).inserted
+            else { continue }
+            addresses[owner] = address
+        }
+        let count = range.count - 2
+        for (id, owner) in zip(ids, owners) {
+            if addresses[owner] == nil, taken.count < count {
+                let start = Int(Hash64.of(Array(owner.utf8)) % UInt64(count))
+                addresses[owner] = (0..<count).lazy.map { range[UInt32(1 + (start + $0) % count)] }
+                    .first { taken.insert($0).inserted }
+            }
+            records[id]?.address = addresses[owner]?.description ?? ""
+        }
+    }
+}

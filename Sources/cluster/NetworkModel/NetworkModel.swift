@@ -1,0 +1,40 @@
+/// The container network and the firewall, as all programs see them; see proto/network.proto.
+///
+/// - `NetworkPlan` is what the members have allocated. It says where a machine reaches an instance.
+/// - `AddressRange` is an IPv4 range, and divides the cluster's into service addresses and subnets.
+/// - `ServiceID` is a service's name with its namespace.
+/// - `FirewallOpening` is a port that the cloud-config opens.
+/// - `ContainerNetwork` has the names and paths through which a machine's daemons work together.
+///
+/// Invariants:
+/// - Addresses and keys in records come from workers. They are parsed before any tool gets them.
+/// - An instance is reached in the cluster's range only within the subnet of its own machine.
+///
+/// Imports: `UnitFiles`, `Wire`, `Base`. Never: sockets, files, the store.
+package enum ContainerNetwork {
+    package static let unit = "martlet-discovery@network.service"
+    package static let link = "martlet0"
+    /// WireGuard's UDP port. The usual 51820 is left to the operator's own tunnels.
+    package static let port: UInt16 = 2388
+    /// The nftables tables, each with its family.
+    package static let servicesTable = "ip martlet-network"
+    package static let firewallTable = "inet martlet-firewall"
+
+    package static let configFile = "/etc/martlet/network.conf"
+    package static let stateFolder = "/var/lib/martlet/network"
+    package static let keyFile = stateFolder + "/private-key"
+    /// It exists until the daemon has removed all that it has set up.
+    package static let markerFile = stateFolder + "/configured"
+    /// It holds the machine's subnet for as long as containers can be started in it.
+    package static let subnetFile = stateFolder + "/subnet"
+    /// The plan and all instances, as `SavedRecords`.
+    package static let recordsFile = stateFolder + "/records"
+    /// Discovery writes this machine's instances here, as `SavedRecords`.
+    package static let localInstancesFile = "/run/martlet/instances"
+    /// The network's daemon lists the services here to which most connections fail. Discovery publishes them.
+    package static let unreachableFile = "/run/martlet-network/unreachable"
+    /// The scheduler writes each unit's `Public=` to a file with the unit's name.
+    package static let publicPortsFolder = "/run/systemd/martlet/public"
+    /// The image's OCI hook describes each container in a file that is named by its address.
+    package static let containersFolder = "/run/martlet-containers/by-address"
+}

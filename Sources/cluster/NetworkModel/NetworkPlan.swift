@@ -1,0 +1,106 @@
+internal import Base
+package import Wire
+
+/// The records below "\0network/plan/".
+package struct NetworkPlan: Equatable, Sendable {
+    package struct Endpoint: Hashable, Sendable {
+        package var address: String
+        package var port: UInt16
+        /// The address is a container's own, so all its ports belong to the instance.
+        package var isContainer = false
+
+        package init(_ address: String, _ port: UInt32, isContainer: Bool = false) {
+            (self.address, self.port) = (address, UInt16(truncatingIfNeeded: port))
+            self.isContainer = isContainer
+        }
+    }
+
+    package var head: NetworkHead? {
+        didSet { range = head.flatMap { AddressRange(clusterRange: $0.range) } }
+    }
+    package private(set) var range: AddressRange?
+    package var peers: [String: NetworkPeer] = [:]
+    package var services: [ServiceID: ServiceRecord] = [:]
+
+    package init() {}
+
+    /// `value` is nil for a deleted key. Returns the service, if the key is that of one.
+    @discardableResult
+    package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) -> ServiceID? {
+        let name = { (prefix: [UInt8]) in
+            key.starts(with: prefix)
+                ? String(decoding: key.dropFirst(prefix.count), as: UTF8.self) : nil
+        }
+        if key == SystemKeys.networkHead {
+            head = value.flatMap { try? NetworkHead(decoding: $0.span) }
+        } else if let machine = name(SystemKeys.networkPeers) {
+            peers[machine] = value.flatMap { try? NetworkPeer(decoding: $0.span) }
+        } else if let id = name(SystemKeys.serviceRecords).map({ ServiceID($0) }) {
+            services[id] = value.flatMap { try? ServiceRecord(decoding: $0.span) }
+            return id
+        }
+        return nil
+    }
+
+    package static func key(ofPeer machine: String) -> [UInt8] {
+        SystemKeys.networkPeers + Array(machine.utf8)
+    }
+
+    package static func key(of service: ServiceID) -> [UInt8] {
+        SystemKeys.serviceRecords + Array(service.description.utf8)
+    }
+
+    package var keys: [[UInt8]] {
+        (head == nil ? [] : [SystemKeys.networkHead])
+            + peers.keys.sorted().map(NetworkPlan.key(ofPeer:))
+            + services.keys.sorted().map(NetworkPlan.key(of:))
+    }
+
+    package func subnet(of machine: String) -> AddressRange? {
+        peers[machine].flatMap { AddressRange($0.subnet) }
+            .flatMap { range?.hasSubnet($0) == true ? $0 : nil }
+    }
+
+    package func hasTunnels(_ machine: String) -> Bool {
+        peers[machine]?.publicKey.isEmpty == false
+    }
+
+    package func address(of service: ServiceID) -> IPv4Address? {
+        services[service].flatMap { IPv4Address($0.address) }
+            .flatMap { range?.serviceRange.contains($0) == true ? $0 : nil }
+    }
+
+    /// The smallest that any machine allows, so that a packet fits every tunnel.
+    package var mtu: UInt32? {
+        peers.values.filter { !$0.subnet.isEmpty && $0.mtu > 0 }.map(\.mtu).min()
+    }
+
+    /// Where clients on the machine `client` reach the instance: through the tunnel if both machines
+    /// have one. Nil if the instance names an address of the range that is not its machine's.
+    package func endpoint(of instance: Instance, from client: String) -> Endpoint? {
+        let registered = Endpoint(instance.address, instance.port)
+        guard let range, hasTunnels(client) else { return registered }
+        let subnet = subnet(of: instance.machine)
+        if let address = IPv4Address(instance.address), range.contains(address) {
+            // Imported registrator and SkyDNS keys belong to no machine.
+            let isAllowed = instance.machine.isEmpty || subnet?.contains(address) == true
+            return isAllowed ? registered : nil
+        }
+        guard let subnet, hasTunnels(instance.machine) else { return registered }
+        if IPv4Address(instance.containerAddress).map(subnet.contains) == true,
+            (1...65_535).contains(instance.containerPort)
+        {
+            return Endpoint(instance.containerAddress, instance.containerPort, isContainer: true)
+        }
+        let isLocal = instance.machine == client && IPv4Address(instance.address) != nil
+        guard !isLocal, instance.address == peers[instance.machine]?.address else {
+            return registered
+        }
+        return Endpoint(subnet.gateway.description, instance.port)
+    }
+
+    /// Whether the text is a WireGuard key: 32 bytes in canonical base64.
+    package static func isKey(_ text: String) -> Bool {
+        Base64.decode(text).map { $0.count == 32 && Base64.encode($0) == text } == true
+    }
+}
