@@ -11,6 +11,7 @@ enum MartletContainer {
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
                martlet-container env FILE VARIABLE=SECRET/KEY...
                martlet-container files DIRECTORY SECRET [KEY=PATH...]
+               martlet-container ports FILE HOST-PORT:PORT...
         """
 
     static func main() {
@@ -31,6 +32,18 @@ enum MartletContainer {
         }
     }
 
+    /// Writes an `EnvironmentFile=` with podman's flags for these ports on each address of the machine.
+    private static func writePublications(_ ports: [String], to path: String) throws(Failure) {
+        let flags = ThisMachine.addresses.filter { !$0.contains(":") }.flatMap { address in
+            ports.map { "--publish=\(address):\($0)" }
+        }
+        try ThisProcess.files("write '\(path)'") {
+            try SmallFile.makeFolder(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
+            try SmallFile.replace(
+                path, Array("MARTLET_PUBLISH=\(flags.joined(separator: " "))\n".utf8))
+        }
+    }
+
     private static func helper(_ verb: String, _ words: [String]) throws(Failure) {
         switch (verb, words.count) {
         case ("pull", 1): try Images.pull(words[0])
@@ -39,6 +52,7 @@ enum MartletContainer {
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
+        case ("ports", 2...): try writePublications(Array(words[1...]), to: words[0])
         case ("--help", 0): ThisProcess.print(usage)
         default:
             ThisProcess.printError(usage)

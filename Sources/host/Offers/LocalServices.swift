@@ -169,10 +169,13 @@ package struct LocalServices: Equatable, Sendable {
             for (id, entry) in unit.entries
             where entry.service.check.needsProbe && entry.health.due <= now {
                 units[name]?.entries[id]?.health.beginProbe()
+                let (service, isDirect) = (entry.service, !entry.service.containerAddress.isEmpty)
                 probes.append(
                     Probe(
-                        id: id, check: entry.service.check, address: address(of: entry.service),
-                        port: entry.service.port, timeout: entry.service.probeSettings.timeout))
+                        id: id, check: service.check,
+                        address: isDirect ? service.containerAddress : address(of: service),
+                        port: isDirect ? service.containerPort : service.port,
+                        timeout: service.probeSettings.timeout))
             }
         }
         return probes.sorted { $0.id < $1.id }
@@ -246,6 +249,7 @@ package struct LocalServices: Equatable, Sendable {
             condition: goes ? .draining : entry.health.condition, tags: offer.tags,
             weight: offer.weight, priority: offer.priority,
             zone: offer.zone.isEmpty ? host.zone : offer.zone, labels: offer.labels,
-            reason: goes ? "" : entry.health.reason, minimum: offer.minimum)
+            reason: goes ? "" : entry.health.reason, minimum: offer.minimum,
+            containerAddress: offer.containerAddress, containerPort: UInt32(offer.containerPort))
     }
 }

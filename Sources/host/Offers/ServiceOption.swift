@@ -33,7 +33,8 @@ package struct ServiceOption: Sendable {
     static let all: [ServiceOption] = [
         ServiceOption(
             "Name", "The service's name, as in the DNS name NAME.service.martlet.",
-            values: nameSyntax, default: "the unit's name up to the first '@' or '.'"
+            values: nameSyntax,
+            default: "the unit's name without its namespace, up to the first '@' or '.'"
         ) { $0.assign(ServiceRegistration.isName($2) ? $2 : nil, to: \.name) },
         ServiceOption(
             "Port",

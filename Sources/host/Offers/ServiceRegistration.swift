@@ -8,6 +8,9 @@ package struct ServiceRegistration: Equatable, Sendable {
     package var transport = ServiceTransport.tcp
     /// If empty, the machine's address is used.
     package var address = ""
+    /// See `Instance.containerAddress` and `Instance.containerPort`.
+    package var containerAddress = ""
+    package var containerPort: UInt16 = 0
     package var tags: [String] = []
     package var weight: UInt32 = 100
     package var priority: UInt32 = 0

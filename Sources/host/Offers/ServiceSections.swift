@@ -12,7 +12,7 @@ internal import Wire
 ///     Port=9090
 ///
 /// A drop-in overrides individual options of the section with the same title. `%n %N %p %i %%`
-/// expand as in systemd. `Name=` defaults to the unit's name without instance and suffix.
+/// expand as in systemd. `Name=` defaults to the unit's name without namespace, instance and suffix.
 package struct ServiceSections {
     /// An error that disables a section.
     package struct Fault: Equatable, Sendable, CustomStringConvertible {
@@ -23,8 +23,8 @@ package struct ServiceSections {
     }
 
     package private(set) var services: [ServiceRegistration] = []
-    /// The names of those services, and of the ones whose port the scheduler has yet to choose.
-    package private(set) var names: [String] = []
+    /// Those services, and the ones whose port the scheduler has yet to choose.
+    package private(set) var declared: [ServiceRegistration] = []
     package private(set) var faults: [Fault] = []
 
     /// The maximum size of a file in bytes; a larger one is ignored.
@@ -41,7 +41,18 @@ package struct ServiceSections {
     }
     private var sections: [Section] = []
     private var placeByTitle: [String: Int] = [:]
+    /// What the scheduler says about the unit's container: its address, and its port for each section.
+    private var container: [String: String] = [:]
     private let unit: String
+
+    private static let sectionStart = Array("[X-Service".utf8)
+
+    /// A quick test that spares most files the parser.
+    package static func mayDeclare(_ text: [UInt8]) -> Bool {
+        text.indices.contains {
+            text[$0] == UInt8(ascii: "[") && text[$0...].starts(with: sectionStart)
+        }
+    }
 
     /// Reads the files of `unit` in systemd's order: the fragment, then its drop-ins.
     package init(_ files: [(path: String, text: [UInt8])], unit: String) {
@@ -53,7 +64,14 @@ package struct ServiceSections {
 
     private mutating func finish(_ section: Section) {
         var offer = section.service
-        if section.hasAutomaticPort, offer.port == 0 { return names.append(offer.name) }
+        if section.hasAutomaticPort, offer.port == 0 {
+            if ServiceRegistration.isName(offer.name) { declared.append(offer) }
+            return
+        }
+        offer.containerPort = container[section.title].flatMap { UInt16($0) } ?? 0
+        if offer.containerPort > 0, offer.address.isEmpty {
+            offer.containerAddress = container["Address"] ?? ""
+        }
         if !section.hasCheck, offer.transport == .udp { offer.check = .none }
         let why: String?
         if offer.port == 0 {
@@ -69,7 +87,7 @@ package struct ServiceSections {
         }
         if let why { return report(why, at: section.place) }
         services.append(offer)
-        names.append(offer.name)
+        declared.append(offer)
     }
 
     private mutating func report(_ message: String, at place: (file: String, line: Int)) {
@@ -84,10 +102,13 @@ package struct ServiceSections {
             let message = "the file is larger than \(Limits.text) bytes, and declares no services"
             return report(message, at: (file, 1))
         }
-        var current: Int?
+        var (current, isContainer) = (Int?.none, false)
         for line in UnitLines(String(decoding: text, as: UTF8.self)).all {
             if line.text.hasPrefix("[") {
                 current = open(line.text, (file, line.number))
+                isContainer = line.text == "[\(UnitAddress.section)]"
+            } else if isContainer, let (key, value) = UnitLines.assignment(line.text) {
+                container[key] = value
             } else if let current {
                 set(line.text, of: current, (file, line.number))
             }
@@ -99,7 +120,8 @@ package struct ServiceSections {
         guard title == "X-Service" || title.hasPrefix("X-Service ") else { return nil }
         if let known = placeByTitle[title] { return known }
         placeByTitle[title] = sections.count
-        let plain = unit.prefix { $0 != "@" && $0 != "." }
+        let plain =
+            unit.prefix { $0 != "@" && $0 != "." }.split(separator: ":", maxSplits: 1).last ?? ""
         sections.append(
             Section(title: title, service: ServiceRegistration(name: String(plain)), place: place))
         return sections.count - 1

@@ -10,15 +10,29 @@ package struct HostPorts: Equatable, Sendable {
     /// By section, such as "X-Service admin".
     package private(set) var ports: [String: UInt16] = [:]
     package private(set) var allocated: [UInt16] = []
+    /// The container's ports that those are forwarded to, as far as the file shows them.
+    private var containerPorts: [String: UInt16] = [:]
+    private let address: UnitAddress?
 
     /// A unit gets the same ports each time, unless `isTaken` by another. Nil if all are.
-    package init?(_ file: UnitFile, of name: UnitName, isTaken: (UInt16) -> Bool) {
-        let mapped = Quadlet(file, of: name)?.servicePorts ?? []
-        for port in mapped { ports[port.section] = port.host }
+    ///
+    /// With an `address`, the unit needs no host port of its own number. It still gets a free one, for
+    /// machines that are not on the container network yet or any more.
+    package init?(
+        _ file: UnitFile, of name: UnitName, address: UnitAddress? = nil, isTaken: (UInt16) -> Bool
+    ) {
+        self.address = address
+        let quadlet = Quadlet(file, of: name)
+        let optional = address == nil ? [] : quadlet?.optionalPorts ?? []
+        let mapped = quadlet?.servicePorts ?? []
+        for port in mapped where !optional.contains(port.container) {
+            ports[port.section] = port.host
+        }
+        containerPorts = quadlet?.containerPorts ?? HostPorts.publishedPorts(in: file)
         let automatic = file.settings.filter {
             $0.isServiceOption && $0.key == "Port" && $0.value == HostPorts.automatic
         }
-        let sections = mapped.filter { $0.host == nil }.map(\.section) + automatic.map(\.section)
+        let sections = mapped.map(\.section) + automatic.map(\.section)
         let count = HostPorts.range.count
         for section in sections.prefix(Limits.list) where ports[section] == nil {
             let start = Int(Hash64.of(Array("\(name) \(section)".utf8)) % UInt64(count))
@@ -30,6 +44,22 @@ package struct HostPorts: Equatable, Sendable {
             ports[section] = free
             allocated.append(free)
         }
+    }
+
+    /// Finds "8080:80" or "${MARTLET_PORT}:80" in the command of a unit that runs podman itself.
+    private static func publishedPorts(in file: UnitFile) -> [String: UInt16] {
+        let words = file.commands.flatMap { $0.split { " =\"'".contains($0) } }
+        let published = zip(words, words.dropFirst()).filter { ["-p", "--publish"].contains($0.0) }
+            .map { $0.1.split { ":/".contains($0) } }.filter { $0.count > 1 }
+        var ports: [String: UInt16] = [:]
+        for setting in file.settings.filter({ $0.isServiceOption && $0.key == "Port" }).prefix(
+            Limits.list)
+        {
+            let host =
+                setting.value == automatic ? "${\(variable(of: setting.section))}" : setting.value
+            ports[setting.section] = published.first { $0[0] == host }.flatMap { UInt16($0[1]) }
+        }
+        return ports
     }
 
     /// `MARTLET_PORT` for "X-Service", `MARTLET_PORT_ADMIN` for "X-Service admin".
@@ -44,6 +74,17 @@ package struct HostPorts: Equatable, Sendable {
         ports.sorted { $0.key < $1.key }.map { section, port in
             "[Service]\nEnvironment=\(HostPorts.variable(of: section))=\(port)\n"
                 + "[\(section)]\nPort=\(port)\n"
-        }.joined()
+        }.joined() + containerSettings
+    }
+
+    private var containerSettings: String {
+        var lines = containerPorts.sorted { $0.key < $1.key }.map { "\($0)=\($1)" }
+        if let address {
+            lines +=
+                ["Address=\(address.address)", "[Service]"]
+                + address.variables.map { "Environment=\($0)" }
+        }
+        return lines.isEmpty
+            ? "" : (["[\(UnitAddress.section)]"] + lines).map { $0 + "\n" }.joined()
     }
 }

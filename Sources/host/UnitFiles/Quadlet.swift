@@ -1,4 +1,5 @@
 internal import Base
+internal import Containers
 
 /// A unit file with a `[Container]` section; see podman-systemd.unit(5). In the cluster and in systemd,
 /// `web.container` is `web.service`.
@@ -50,8 +51,38 @@ package struct Quadlet {
             }
     }
 
+    /// With any `Network=`, the file decides the container's addresses itself.
+    var takesFixedAddress: Bool {
+        let arguments = values("PodmanArgs").joined()
+        return hasOwnNetwork && values("Network").isEmpty && values("IP").isEmpty
+            && !["--net", "--ip=", "--ip ", "--pod"].contains { arguments.contains($0) }
+            && file.settings.contains(where: \.isServiceOption)
+    }
+
+    /// Values of `PublishPort=` for the ports of `Public=` that the file does not publish.
+    private var publicPublications: [String] {
+        let options = file.settings.filter { $0.section == "X-Martlet" && $0.key == "Public" }
+        guard !options.isEmpty, hasOwnNetwork else { return [] }
+        var published = values("PublishPort").compactMap { Quadlet.hostPorts(name.expand($0)) }
+        return options.flatMap { UnitSpec.splitList(name.expand($0.value)) }.prefix(Limits.list)
+            .compactMap { word in
+                guard let ports = try? PortRange(word), !published.contains(where: ports.overlaps)
+                else { return nil }
+                published.append(ports)
+                return "\(ports.span):\(ports)"
+            }
+    }
+
+    private static func hostPorts(_ publication: String) -> PortRange? {
+        let host = publication.split(separator: ":", omittingEmptySubsequences: false).dropLast()
+            .last
+        return host.flatMap {
+            try? PortRange(String($0) + (publication.hasSuffix("/udp") ? "/udp" : ""))
+        }
+    }
+
     private var publications: [Publication] {
-        values("PublishPort").map { value in
+        (values("PublishPort") + publicPublications).map { value in
             let text = name.expand(value).prefix { $0 != "/" }
             let parts = text.split(separator: ":", omittingEmptySubsequences: false)
             return Publication(
@@ -76,6 +107,26 @@ package struct Quadlet {
                     isPublished: publication?.host != nil,
                     isUDP: file.value(setting.section, "Protocol")?.lowercased() == "udp")
             }
+    }
+
+    /// The container's port for each `[X-Service]` section, also where `Port=` names the published one.
+    var containerPorts: [String: UInt16] {
+        guard hasOwnNetwork else { return [:] }
+        var ports: [String: UInt16] = [:]
+        let publications = publications
+        for setting in file.settings.filter({ $0.isServiceOption && $0.key == "Port" }).prefix(
+            Limits.list)
+        {
+            guard let port = UInt16(name.expand(setting.value)) else { continue }
+            ports[setting.section] = publications.first { $0.host == port }?.container ?? port
+        }
+        return ports
+    }
+
+    /// The host ports that only `[X-Service]` implies.
+    var optionalPorts: [UInt16] {
+        guard takesFixedAddress, file.value("X-Martlet", "Ports") == nil else { return [] }
+        return servicePorts.filter { !$0.isPublished }.compactMap(\.host)
     }
 
     /// The image, unless it is not to be pulled or is only known when the unit starts.
@@ -110,7 +161,7 @@ package struct Quadlet {
     }
 
     /// The input of podman's generator. `hostPorts` has the allocated ports by section.
-    package func source(hostPorts: [String: UInt16]) -> String {
+    package func source(hostPorts: [String: UInt16], address: UnitAddress? = nil) -> String {
         // For a port without a host port, podman would choose a second one beside the agent's.
         let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
             (port.isUDP ? ["/udp"] : ["", "/tcp"]).map { "\(port.container)\($0)" }
@@ -137,18 +188,39 @@ package struct Quadlet {
             lines += [("Service", "Restart=always"), ("Service", "SuccessExitStatus=137 143")]
         }
         for port in servicePorts where !port.isPublished {
-            guard let host = port.host ?? hostPorts[port.section] else { continue }
+            let own = address != nil && optionalPorts.contains(port.container) ? nil : port.host
+            guard let host = own ?? hostPorts[port.section] else { continue }
             lines.append(
                 ("Container", "PublishPort=\(host):\(port.container)\(port.isUDP ? "/udp" : "")"))
         }
+        lines += publicPublications.map { ("Container", "PublishPort=\($0)") }
+        if let address { lines.append(("Container", "Network=\(address.network)")) }
         if !spec.secrets.isEmpty { lines += Quadlet.secretLines(in: "containers/\(container)") }
         var (text, current) = ("", "")
-        for (section, line) in lines {
+        for (section, line) in Quadlet.avoidingDiscovery(lines) {
             if section != current { text += "[\(section)]\n" }
             current = section
             text += line + (line.hasSuffix("\\") ? " \n" : "\n")
         }
         return text
+    }
+
+    /// Discovery has these ports on the loopback, so podman cannot bind them on all addresses at once.
+    /// They are published on each of the addresses that the machine has when the unit starts.
+    private static func avoidingDiscovery(_ lines: [(section: String, line: String)])
+        -> [(section: String, line: String)]
+    {
+        let isTaken = { (line: String) in
+            [53, 2379, 4001].contains { line.hasPrefix("PublishPort=\($0):") }
+        }
+        let taken = lines.map(\.line).filter(isTaken).map { $0.dropFirst("PublishPort=".count) }
+        guard !taken.isEmpty else { return lines }
+        let file = "%t/martlet-containers/%N.ports"
+        let words = taken.map { UnitWords.quote(String($0)) }.joined(separator: " ")
+        return lines.filter { !isTaken($0.line) } + [
+            ("Service", "ExecStartPre=\(ContainerPaths.helper) ports \(file) \(words)"),
+            ("Service", "EnvironmentFile=-\(file)"), ("Container", "PodmanArgs=$MARTLET_PUBLISH"),
+        ]
     }
 
     /// The container gets a copy that any of its users can read, in a directory that only root can enter.

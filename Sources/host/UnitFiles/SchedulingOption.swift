@@ -107,6 +107,14 @@ package struct SchedulingOption: Sendable {
                 """,
             values: "a list of numbers from 1 to 65535", defaultValue: "none", example: "80 443"),
         SchedulingOption(
+            name: "Public",
+            meaning: """
+                Open these ports of the unit's machine in the firewall, to clients outside the \
+                cluster. A container also publishes them, unless PublishPort= does.
+                """,
+            values: "a list of ports or ranges of ports, each optionally with /tcp or /udp",
+            defaultValue: "none", example: "80 443 443/udp"),
+        SchedulingOption(
             name: "Spread",
             meaning: """
                 Spread the instances of a template over machines with different values of this \

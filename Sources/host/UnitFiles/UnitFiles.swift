@@ -15,6 +15,7 @@
 /// - `Quadlet` is a file with a `[Container]` section, `UnitImage` the image that the agent pulls for a
 ///   unit, and `HostPorts` the ports that it allocates. `QuadletWords` keeps podman's generator from
 ///   changing a container's command.
+/// - `UnitAddress` is a unit's address on the container network, and `PortRange` a value of `Public=`.
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `Calendar` computes when a scheduled job is due.
 ///
@@ -23,7 +24,7 @@
 ///   if it has one.
 /// - A unit file is parsed the same way on every machine.
 ///
-/// Imports: `Base`. Never: systemd, the file system, the cluster's machines.
+/// Imports: `Containers`, `Base`. Never: systemd, the file system, the cluster's machines.
 internal import Base
 
 /// What is wrong with a unit, and where.

@@ -23,6 +23,10 @@ package struct UnitSpec: Equatable, Sendable {
     package var memory = 0
     /// Host ports. Two units with the same port never share a machine.
     package var ports: [UInt16] = []
+    /// Those of `ports` that the unit does not need on a machine with the container network.
+    package var optionalPorts: [UInt16] = []
+    /// The firewall opens these on the unit's machine.
+    package var publicPorts: [PortRange] = []
     /// The number of instances of a template.
     package var count: Int?
     /// The machine label to spread instances over, as far as possible.
@@ -79,6 +83,7 @@ package struct UnitSpec: Equatable, Sendable {
         let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
         volumes = UnitMounts(file).volumes
+        optionalPorts = quadlet?.optionalPorts ?? []
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
             instanceOptions = options
@@ -118,6 +123,7 @@ package struct UnitSpec: Equatable, Sendable {
         resolved.read(instanceOptions, of: instance, &faults)
         resolved.isGlobal = isGlobal
         resolved.volumes = volumes
+        resolved.optionalPorts = optionalPorts
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
         return (resolved, faults)
     }
@@ -183,6 +189,8 @@ package struct UnitSpec: Equatable, Sendable {
         case "Memory": memory = try UnitSpec.parseMemory(value)
         case "Ports":
             for word in UnitSpec.splitList(value) { ports.append(try UnitSpec.port(word)) }
+        case "Public":
+            for word in UnitSpec.splitList(value) { publicPorts.append(try PortRange(word)) }
         case "Count":
             count = try UnitSpec.number(value, 0...Limits.count, "instance count")
         case "Spread": spread = value.isEmpty ? nil : value
@@ -218,7 +226,8 @@ package struct UnitSpec: Equatable, Sendable {
     private var hasOverlongList: Bool {
         let longest = max(
             machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
-        return max(longest, prefer.count, avoid.count, secrets.count) > Limits.list
+        return max(longest, prefer.count, avoid.count, secrets.count, publicPorts.count)
+            > Limits.list
     }
 
     /// Several values for one label are alternatives.

@@ -144,7 +144,9 @@ struct ReferenceResolver {
 
     private mutating func resolve(_ variable: Variable, of container: Container) -> Variable? {
         var variable = variable
-        if let path = variable.source?.field?.path, !Variable.runtimeFields.contains(path) {
+        if variable.isPodAddress, workload.template.pod.hasHostNetwork == true {
+            variable.source?.field?.path = "status.hostIP"
+        } else if let path = variable.source?.field?.path, !Variable.runtimeFields.contains(path) {
             variable.setLiteral(field(path))
         } else if let resource = variable.source?.resource {
             variable.setLiteral(amount(resource, of: container))
@@ -172,9 +174,7 @@ struct ReferenceResolver {
             return pairs.first { path == "\(prefix)\($0.name)']" }?.value ?? ""
         }
         if path == "spec.serviceAccountName" { return "default" }
-        let reason =
-            path.hasPrefix("status.podIP") ? ": other machines cannot reach a Pod's address" : ""
-        errors.append("the 'fieldPath' '\(path)' is not supported\(reason)")
+        errors.append("the 'fieldPath' '\(path)' is not supported")
         return ""
     }
 

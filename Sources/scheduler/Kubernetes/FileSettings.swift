@@ -35,9 +35,13 @@ extension Pod {
 
         let file = "%t/\(folder)/.env"
         let hasAddress = environment.contains { $0.source?.field?.path == "status.hostIP" }
+        // The scheduler writes it for the unit that has the Pod's network.
+        let podAddress = "%t/systemd/martlet/addresses/\(names.sibling())"
         unit.derived(
             "Service/EnvironmentFile",
-            (hasAddress ? ["/etc/environment"] : []) + (references.isEmpty ? [] : ["-" + file]))
+            (environment.contains(where: \.isPodAddress) ? [podAddress] : [])
+                + (hasAddress ? ["/etc/environment"] : [])
+                + (references.isEmpty ? [] : ["-" + file]))
         let assignments = references.map { "\($0)=\($1)/\($2)" }
         let commands =
             own.compactMap { $0.preparation(names) }

@@ -5,6 +5,13 @@ internal import UnitFiles
 extension Pod {
     var isSingle: Bool { containers.count == 1 && first.isEmpty }
 
+    /// Without the container network the variable is empty, which podman takes for its default network.
+    private var needsFixedAddress: Bool {
+        hasHostNetwork != true
+            && (!services.isEmpty
+                || (first + containers).contains { $0.environment.contains(where: \.isPodAddress) })
+    }
+
     /// What has to be known before the containers can be read.
     mutating func exchangeHead(_ unit: inout PodmanUnit, _ names: WorkloadNames) {
         unit.preserved("Volume", &volumes)
@@ -16,6 +23,9 @@ extension Pod {
         var patience: Int? = grace ?? Pod.usualGrace
         unit.number("--stop-timeout", &patience)
         grace = patience == Pod.usualGrace ? nil : patience
+        let network = "${\(UnitAddress.networkVariable)}"
+        unit.ignore(["--network"]) { $0 == network }
+        if !unit.isReading, needsFixedAddress { unit.integration("--network", network) }
         unit.one(
             "--network", &hasHostNetwork, write: { _ in "host" },
             read: { $0 == "host" ? true : nil })
@@ -86,6 +96,10 @@ extension Pod {
         unit.derived(
             "X-Martlet/Ports",
             outside.isEmpty ? [] : [outside.map(String.init).joined(separator: " ")])
+        let open = ports.compactMap { port in
+            port.outside.map { "\($0)" + (port.transport == "UDP" ? "/udp" : "") }
+        }
+        unit.derived("X-Martlet/Public", open.isEmpty ? [] : [open.joined(separator: " ")])
     }
 }
 

@@ -157,7 +157,7 @@ extension Variable {
             ("spec.nodeName", "%H"), ("metadata.namespace", "${NAMESPACE}"),
             ("metadata.name", names.name + (names.isTemplate ? "-%i" : "%i")),
             ("metadata.uid", "${INVOCATION_ID}"), ("status.hostIP", "${COREOS_PRIVATE_IPV4}"),
-        ]
+        ] + ["status.podIP", "status.podIPs"].map { ($0, "${\(UnitAddress.addressVariable)}") }
     }
 
     fileprivate func fieldText(_ names: WorkloadNames) -> String? {

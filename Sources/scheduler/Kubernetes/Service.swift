@@ -40,7 +40,7 @@ struct Service: ManifestPart {
             }
             if address == "None" {
                 coder.warn(
-                    "a headless Service gets an address too, and its Pods get no DNS names",
+                    "a headless Service gets an address too; its Pods have names on the container network",
                     coder.line("clusterIP"))
             }
         }

@@ -60,7 +60,10 @@ struct Variable: ManifestPart {
     /// The values of `fieldPath` that only the machine knows.
     static let runtimeFields = [
         "metadata.name", "metadata.namespace", "spec.nodeName", "metadata.uid", "status.hostIP",
+        "status.podIP", "status.podIPs",
     ]
+
+    var isPodAddress: Bool { source?.field?.path?.hasPrefix("status.podIP") == true }
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.requiredField("name", &name)

@@ -76,6 +76,9 @@ package struct Agent: Core {
             }
             reconciler.looked(unit, health, at: now)
             planSoon()
+        case .network(let isReady):
+            record.hasNetwork = isReady
+            effects.append(.publish(registration.key, record.encoded))
         case .load(let load):
             record.load = MachineLoad(load)
             effects.append(.publish(registration.key, record.encoded))

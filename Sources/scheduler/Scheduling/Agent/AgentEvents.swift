@@ -10,6 +10,7 @@ extension Agent {
         case file(FileOperation, FileResult)
         case image(ImageEvent)
         case health(String, Reconciler.Health)
+        case network(isReady: Bool)
         case load(Machine.Load)
         case volumes(VolumeInventory)
         case machineHealth(MachineHealth)

@@ -28,6 +28,7 @@ final class AgentShell {
     private let memoryTrimmer: MemoryTrimmer
     private var admission = Admission.admitted
     private var wasRegistered = false
+    private var hasNetwork: Bool
 
     init(_ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log) throws(StartFailure)
     {
@@ -35,7 +36,10 @@ final class AgentShell {
         (installer, saved) = try AgentShell.openDirectories(options, log)
         self.options = options
         self.log = log
-        let (loop, record) = (client.loop, options.record)
+        let loop = client.loop
+        var record = options.record
+        hasNetwork = UnitAddresses.subnet != nil
+        record.hasNetwork = hasNetwork
         let requests = client.workerName.map { SystemKeys.request(by: $0, for: []) }
         let runner = CoreRunner(
             Agent(machine: options.machine, record: record, workerRequests: requests), on: loop)
@@ -57,6 +61,7 @@ final class AgentShell {
         conflict = LeasedRecords(client) { _ in }
         memoryTrimmer = MemoryTrimmer(on: loop)
         bus.onDaemon = healthSampler.observe
+        healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }
         for unit in saved { volumeSampler.track(unit.name, text: unit.desired.text) }
         runner.send(.start(saved: saved))
@@ -100,6 +105,12 @@ final class AgentShell {
         case .admission(let admission): setAdmission(admission)
         case .log(let line): log.write(line)
         }
+    }
+
+    private func checkNetwork() {
+        guard (UnitAddresses.subnet != nil) != hasNetwork else { return }
+        hasNetwork.toggle()
+        runner.send(.network(isReady: hasNetwork))
     }
 
     private func setAdmission(_ new: Admission) {

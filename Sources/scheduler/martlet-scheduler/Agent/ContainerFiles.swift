@@ -12,6 +12,7 @@ struct ContainerFiles {
     /// An environment file for each unit with `Image=`. It survives a reboot, so that the unit can start
     /// without the store and the registry.
     private let images: String
+    private let addresses: UnitAddresses
     private let generator: QuadletGenerator
 
     init(_ options: Options, runtimeDirectory: String) throws(SmallFile.Fault) {
@@ -19,6 +20,7 @@ struct ContainerFiles {
         sources = runtimeDirectory + "/quadlets"
         ports = runtimeDirectory + "/ports"
         images = options.data + "/.images"
+        addresses = UnitAddresses(options, runtimeDirectory: runtimeDirectory)
         generator = QuadletGenerator(
             folder: runtimeDirectory + "/generator", isUser: options.owner == .user)
         for folder in [sources, ports, images] { try SmallFile.makeFolder(folder) }
@@ -35,11 +37,13 @@ struct ContainerFiles {
         let (unit, file) = (try UnitName(name), UnitFile(text))
         try releasePorts(of: name)
         let isTaken = { (port: UInt16) in FileStamp(of: "\(ports)/\(port)") != nil }
-        guard let hostPorts = HostPorts(file, of: unit, isTaken: isTaken) else {
+        let (spec, address) = (UnitSpec(file, of: unit), try addresses.assign(to: unit, file))
+        try addresses.open(spec.publicPorts, of: name)
+        guard let hostPorts = HostPorts(file, of: unit, address: address, isTaken: isTaken) else {
             throw QuadletGenerator.Failure(description: "all automatic ports are in use")
         }
         var settings = hostPorts.settings
-        if let image = UnitSpec(file, of: unit).image {
+        if let image = spec.image {
             settings +=
                 "[Service]\nEnvironment=\(UnitSpec.imageVariable)=\(image)\n"
                 + "EnvironmentFile=-\(images)/\(name.replacing("\\", with: "\\\\"))\n"
@@ -52,8 +56,8 @@ struct ContainerFiles {
             try write(text)
             return try SmallFile.remove("\(sources)/\(name)")
         }
-        try write(
-            try generator.service(from: quadlet.source(hostPorts: hostPorts.ports), for: unit))
+        let source = quadlet.source(hostPorts: hostPorts.ports, address: address)
+        try write(try generator.service(from: source, for: unit))
         try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
     }
 
@@ -73,6 +77,7 @@ struct ContainerFiles {
 
     func remove(_ name: String) throws(SmallFile.Fault) {
         try releasePorts(of: name)
+        try addresses.remove(name)
         try writeDropIn(of: name, "")
         for folder in [sources, images] { try SmallFile.remove("\(folder)/\(name)") }
     }

@@ -2,6 +2,7 @@ import Base
 import Client
 import Daemon
 import EventLoop
+import NetworkModel
 import SystemdBus
 import Wire
 
@@ -19,6 +20,7 @@ final class CopiedDisk {
     private static let daemons = [
         "martlet-store.socket", "martlet-store@*.service", "martlet-discovery.socket",
         "martlet-discovery.service", "martlet-provision.service", "martlet-update.service",
+        ContainerNetwork.unit,
     ]
 
     init(_ client: Client, _ options: Options) {

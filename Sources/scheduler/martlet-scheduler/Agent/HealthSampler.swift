@@ -19,6 +19,8 @@ final class HealthSampler {
     private var mountPoints: [String] = []
     private var timer: Timer?
     private var ticks = 0
+    /// Called with each sample and each change of a daemon.
+    var onSample: () -> Void = {}
 
     /// The mounts and the members' clocks are read at every `slowInterval`-th interval.
     private static let interval = Instant.Span.seconds(2)
@@ -42,6 +44,7 @@ final class HealthSampler {
             exit: status.exit.map { status.problem ?? $0.description },
             isTurnedOff: status.isConditionUnmet || status.loadState != "loaded")
         monitor.observe(unit, daemon, at: client.loop.now, wall: Loop.wallClock)
+        onSample()
     }
 
     private func sample() {
@@ -50,6 +53,7 @@ final class HealthSampler {
             compareClocks()
         }
         ticks += 1
+        onSample()
         monitor.observe(disks: mountPoints.compactMap(HealthSampler.usage))
         monitor.observe(certificates: MachineHealth(certificatesOf: keyring?.context))
         if let health = monitor.takeUpdate(at: client.loop.now) { publish(health) }

@@ -1,0 +1,80 @@
+import Daemon
+import NetworkModel
+import UnitFiles
+
+/// Keeps the fixed addresses of this machine's units, and tells the firewall their public ports.
+struct UnitAddresses {
+    /// A file for each unit holds the number of its address in the subnet. It survives a reboot.
+    private let numbers: String
+    /// An environment file for each unit, which the other units of its Pod can read too.
+    private let variables: String
+    private let publicPorts: String
+
+    init(_ options: Options, runtimeDirectory: String) {
+        numbers = options.data + "/.addresses"
+        variables = runtimeDirectory + "/addresses"
+        publicPorts = runtimeDirectory + "/public"
+    }
+
+    /// Nil unless this machine is on the container network.
+    static var subnet: AddressRange? {
+        UnitInstaller.text(at: ContainerNetwork.subnetFile).flatMap { AddressRange($0) }
+    }
+
+    /// Nil if the unit needs no address, or the machine has none to give.
+    func assign(to unit: UnitName, _ file: UnitFile) throws -> UnitAddress? {
+        guard let subnet = UnitAddresses.subnet, UnitAddress.isWanted(by: file, of: unit) else {
+            guard UnitAddresses.subnet != nil || !UnitAddress.isRequired(by: file) else {
+                throw QuadletGenerator.Failure(
+                    description:
+                        "it uses its own address (status.podIP), but this machine is not on the "
+                        + "container network; see 'martlet.network' in the cloud-config")
+            }
+            try release(unit.description)
+            return nil
+        }
+        let number = try number(of: unit.description) ?? allocate(for: unit)
+        let address = UnitAddress(subnet[number].description, in: subnet.podmanNetwork)
+        try write(address.variables, of: unit.description, in: variables)
+        return address
+    }
+
+    func open(_ ports: [PortRange], of unit: String) throws(SmallFile.Fault) {
+        try write(ports.map(\.description), of: unit, in: publicPorts)
+    }
+
+    func remove(_ unit: String) throws(SmallFile.Fault) {
+        try release(unit)
+        try open([], of: unit)
+    }
+
+    private func release(_ unit: String) throws(SmallFile.Fault) {
+        for folder in [numbers, variables] { try write([], of: unit, in: folder) }
+    }
+
+    private func number(of unit: String) -> UInt32? {
+        UnitInstaller.text(at: "\(numbers)/\(unit)").flatMap { UInt32($0.dropLast()) }
+            .flatMap { NetworkLimits.fixedHosts.contains($0) ? $0 : nil }
+    }
+
+    private func allocate(for unit: UnitName) throws -> UInt32 {
+        try SmallFile.makeFolder(numbers)
+        let (all, taken) = (
+            NetworkLimits.fixedHosts, try SmallFile.names(in: numbers).compactMap(number)
+        )
+        guard let free = UnitAddress.number(of: unit, among: all, taken: Set(taken)) else {
+            throw QuadletGenerator.Failure(
+                description: "all \(all.count) container addresses of this machine are in use")
+        }
+        try write(["\(free)"], of: unit.description, in: numbers)
+        return free
+    }
+
+    private func write(_ lines: [String], of unit: String, in folder: String) throws(SmallFile
+        .Fault)
+    {
+        guard !lines.isEmpty else { return try SmallFile.remove("\(folder)/\(unit)") }
+        try SmallFile.makeFolder(folder)
+        try SmallFile.replace("\(folder)/\(unit)", Array(lines.map { $0 + "\n" }.joined().utf8))
+    }
+}
