@@ -1,5 +1,3 @@
-package import Wire
-
 /// A route that a service requests on every machine with the Route label of its instances. The
 /// value is what follows the '=' in `--route`: `127.0.0.1:8080,policy=least-connections`.
 ///
@@ -9,15 +7,7 @@ package enum LabelRoute: Equatable, Sendable {
     case route(Frontend)
     case refused(String)
 
-    package static let label = "Route"
-
-    /// Uses the first instance that has the label; nil if none does.
-    package static func of(_ service: String, _ instances: [Instance]) -> LabelRoute? {
-        let labels = instances.lazy.flatMap(\.labels)
-        return labels.first { $0.name == label }.map { parse(service, $0.value) }
-    }
-
-    private static func parse(_ service: String, _ terms: String) -> LabelRoute {
+    package static func parse(_ service: String, _ terms: String) -> LabelRoute {
         do throws(Frontend.Fault) {
             let frontend = try Frontend(of: service, terms)
             if let why = rejection(frontend.address) { return .refused(why) }

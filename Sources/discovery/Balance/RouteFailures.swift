@@ -25,6 +25,8 @@ package struct RouteFailures: Equatable, Sendable {
 
     package init() {}
 
+    package var hasBadInterval: Bool { history.contains { !$0.isEmpty } }
+
     /// Takes the routes that have instances, by any key that is unique, and returns the unreachable
     /// services in order. An interval is bad if at least half of its connections failed.
     package mutating func observe(_ samples: [String: Sample]) -> [String] {

@@ -4,6 +4,7 @@ package import Base
 internal import Daemon
 package import DaemonMain
 package import EventLoop
+package import HostNetwork
 package import Offers
 
 package struct Flags: ParsableArguments {
@@ -111,6 +112,14 @@ package struct Flags: ParsableArguments {
             valueName: "directory"))
     package var templates: String?
 
+    @Flag(
+        help: ArgumentHelp(
+            "Set up the container network and the firewall from /etc/martlet/network.conf, "
+                + "instead of serving the APIs, DNS and routes."))
+    package var network = false
+
+    @OptionGroup var networkFlags: NetworkFlags
+
     package init() {}
 }
 
@@ -151,6 +160,7 @@ package struct Options {
     package var listen: [Address]
     package var isUsual: Bool
     package var dns: DNSOptions
+    package var network: NetworkSettings
     package var host: Host
     package var socket: String
     package var legacyFormats: [LegacyRecordFormat]
@@ -187,6 +197,7 @@ package struct Options {
         }
         listen = isUsual ? Options.usual : try flags.listen.map { try Address(flag: $0) }
         dns = try DNSOptions(flags.dns)
+        network = try flags.networkFlags.settings()
         socket = flags.socket ?? Options.socket
         legacyFormats =
             (flags.registrator.map { [.registrator(prefix: $0)] } ?? [])

@@ -1,5 +1,6 @@
 internal import Catalog
 internal import DNS
+internal import NetworkModel
 internal import Wire
 
 /// The names of routes: `NAME.route` in the cluster's domain, and Kubernetes' names of Services.
@@ -11,11 +12,8 @@ extension NameResolver {
     /// search domains.
     func resolveKubernetes(_ labels: [String], _ question: Question, _ catalog: Catalog) -> Outcome
     {
-        if labels.count == 3, let (service, address) = kubernetesService(labels, catalog) {
-            var answer = records([address], question)
-            // The record of authority is that of the cluster's own domain.
-            answer.authority = []
-            return .answer(answer, about: NameResolver.subject(service))
+        if labels.last == "svc", let found = kubernetesAddresses(labels, catalog) {
+            return .answer(foreign(records(found, question)), about: nil)
         }
         let isParent = labels.isEmpty || labels.count < 3 && labels.last == "svc"
         let negative = Answer(code: isParent ? .noError : .noSuchName)
@@ -25,11 +23,17 @@ extension NameResolver {
 
     /// `NAME.NAMESPACE.svc` is the service `NAMESPACE_NAME`, or `NAME` in the namespace `default`.
     /// The labels may also be a shorter or longer beginning of its full name.
-    private func kubernetesService(_ labels: [String], _ catalog: Catalog) -> (String, IPAddress)? {
+    private func kubernetesAddresses(_ labels: [String], _ catalog: Catalog) -> [IPAddress]? {
+        let name = Array(labels.prefix(2) + labels.dropFirst(2).prefix { $0 != "svc" })
         let suffix = ["svc"] + NameResolver.kubernetesDomain.labels
-        guard labels.count >= 2, suffix.starts(with: labels.dropFirst(2)) else { return nil }
-        let service = labels[1] == "default" ? labels[0] : "\(labels[1])_\(labels[0])"
-        return routeAddress(service, catalog).map { (service, $0) }
+        guard name.count >= 2, suffix.starts(with: labels.dropFirst(name.count)) else { return nil }
+        if catalog.plan.hasTunnels(machine), let found = addresses(of: name, catalog) {
+            return found
+        }
+        let isDefault = name[1] == "default"
+        let id = catalog.services(named: spelled(isDefault ? name[0] : "\(name[1])_\(name[0])"))
+            .first { ["", name[1]].contains($0.namespace) }
+        return name.count == 2 ? routeAddress(id, catalog).map { [$0] } : nil
     }
 
     /// A Pod first tries each name with `NAMESPACE.svc.cluster.local`, `svc.cluster.local` and
@@ -40,19 +44,20 @@ extension NameResolver {
             let name = DomainName(typed)
             return (name.labels(below: domain)?.count ?? 0) >= 2
                 || name.labels(below: skyDomain) != nil
-                || labels.count > 2 && kubernetesService(typed, catalog) != nil
+                || labels.count > 2 && kubernetesAddresses(typed, catalog) != nil
         }
     }
 
-    func route(_ service: String, _ question: Question, _ catalog: Catalog) -> Outcome {
-        let answer = routeAddress(service, catalog).map { records([$0], question) }
-        return .answer(answer ?? missing(), about: NameResolver.subject(service))
+    func route(_ name: String, _ question: Question, _ catalog: Catalog) -> Outcome {
+        let answer = routeAddress(service(named: name, catalog), catalog).map {
+            records([$0], question)
+        }
+        return .answer(answer ?? missing(), about: cacheSubject(name, catalog))
     }
 
     /// The address in the service's Route label.
-    private func routeAddress(_ service: String, _ catalog: Catalog) -> IPAddress? {
-        let labels = catalog[spelled(service)].instances.lazy.flatMap(\.labels)
-        let endpoint = labels.first { $0.name == "Route" }?.value ?? ""
-        return isVisible(service) ? IPAddress(String(endpoint.prefix { $0 != ":" })) : nil
+    private func routeAddress(_ service: ServiceID?, _ catalog: Catalog) -> IPAddress? {
+        guard let service, isVisible(service.name) else { return nil }
+        return catalog.route(of: service).flatMap { IPAddress(String($0.prefix { $0 != ":" })) }
     }
 }

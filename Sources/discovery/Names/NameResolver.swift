@@ -1,6 +1,7 @@
 internal import Base
 package import Catalog
 package import DNS
+internal import NetworkModel
 internal import Wire
 
 /// Answers queries for the cluster's domain, the SkyDNS domain and their reverse names.
@@ -29,6 +30,10 @@ package struct NameResolver: Equatable, Sendable {
     package let skyDomain: DomainName
     /// The server's own addresses, for NS answers.
     package var addresses: [IPAddress] = []
+    /// The name of the server's machine.
+    package var machine = ""
+    /// The namespace of the container that asks, which may be empty; nil for any other client.
+    package var clientNamespace: String?
     package var serial: UInt32 = 1
     package var sky = SkyTree()
     /// The paths that were read for the current query; see `Outcome.read`.
@@ -59,7 +64,11 @@ package struct NameResolver: Equatable, Sendable {
         if let address = IPAddress(reverse: question.name) {
             return resolveReverse(address, question, catalog)
         }
-        return .forward
+        // No upstream server knows podman's search domain.
+        let isPodmans =
+            clientNamespace != nil && question.name.labels.suffix(2) == ["dns", "podman"]
+        return resolveShortName(question, catalog)
+            ?? (isPodmans ? .answer(Answer(code: .noSuchName), about: nil) : .forward)
     }
 
     /// A copy for a client with a restricted view.
@@ -95,7 +104,9 @@ package struct NameResolver: Equatable, Sendable {
     /// Must be called on every change of a service. Returns the cache subject to invalidate.
     package mutating func serviceChanged(_ service: String, in catalog: Catalog) -> Subject {
         let lower = service.lowercased()
-        if lower != service { spelling[lower] = catalog[service].instances.isEmpty ? nil : service }
+        if lower != service {
+            spelling[lower] = catalog.services(named: service).isEmpty ? nil : service
+        }
         serial &+= 1
         return NameResolver.subject(lower)
     }
@@ -111,6 +122,11 @@ package struct NameResolver: Equatable, Sendable {
         // A zone may be called "route", too.
         if labels.count == 2, last == "route", !NameResolver.kinds.contains(labels[0]) {
             return route(labels[0], question, catalog)
+        }
+        if last == "svc",
+            !NameResolver.kinds.contains(labels.dropLast().last ?? "") || !hasZone(last, catalog)
+        {
+            return resolveService(labels.dropLast(), question, catalog)
         }
         let isPlain = NameResolver.kinds.contains(last)
         let kind = isPlain ? last : labels.dropLast().last ?? ""
@@ -210,17 +226,17 @@ package struct NameResolver: Equatable, Sendable {
         _ labels: [String], _ zone: String?, _ question: Question, _ catalog: Catalog
     ) -> Outcome {
         let wish = ServiceSelector(labels, zone) {
-            isVisible($0) && !catalog[spelled($0)].instances.isEmpty
+            isVisible($0) && self.service(named: $0, catalog) != nil
         }
-        let service = catalog[spelled(wish.name)]
-        let subject = NameResolver.subject(wish.name)
+        let service = self.service(named: wish.name, catalog).map { catalog[$0] } ?? Service()
+        let subject = cacheSubject(wish.name, catalog)
         guard isVisible(wish.name), service.instances.contains(where: wish.matches) else {
             guard hasNames(below: labels, zone, catalog) else {
                 return .answer(missing(), about: labels[0].hasPrefix("_") ? nil : subject)
             }
             return .answer(noData(), about: nil)
         }
-        let routable = service.routable.filter(wish.matches)
+        let routable = service.routable.filter(wish.matches).compactMap { located($0, catalog) }
         return .answer(answer(routable, question, catalog), about: subject)
     }
 

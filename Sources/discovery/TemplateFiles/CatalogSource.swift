@@ -18,7 +18,7 @@ final class CatalogSource {
     init(_ client: Client, onChange: @escaping (_ hasNewData: Bool) -> Void) {
         (self.client, self.onChange) = (client, onChange)
         services = follow(SystemKeys.services)
-        optionalSources = [follow(SystemKeys.nodes)]
+        optionalSources = [follow(SystemKeys.nodes), follow(SystemKeys.serviceRecords)]
     }
 
     var isLoaded: Bool {

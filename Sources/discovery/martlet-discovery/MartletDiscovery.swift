@@ -1,6 +1,7 @@
 /// martlet-discovery runs on every machine. It serves the etcd v2 and v3 HTTP APIs and DNS on
 /// loopback, registers and health-checks the machine's services, and balances local connections
-/// across the instances of any service. With `--templates` it renders configuration files instead.
+/// across the instances of any service. With `--templates` it renders configuration files instead,
+/// and with `--network` it sets up the container network and the firewall (Network/).
 ///
 /// - `DiscoveryService` starts the components, and `Router` dispatches HTTP requests.
 /// - Auth/ authenticates requests; EtcdV2/ and EtcdV3/ serve the two APIs.
@@ -50,12 +51,15 @@ struct MartletDiscovery: DaemonCommand {
     @OptionGroup var flags: Flags
     @OptionGroup var daemon: DaemonFlags
 
-    var configName: String { flags.templates == nil ? "discovery" : "templates" }
-    var metricsPort: UInt16? { flags.templates == nil ? 4404 : nil }
+    var configName: String {
+        flags.network ? "network" : flags.templates == nil ? "discovery" : "templates"
+    }
+    var metricsPort: UInt16? { configName == "discovery" ? 4404 : nil }
     static var manPage: RoffPage { DiscoveryManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
         let options = try Options(flags)
+        if flags.network { return try NetworkService(options, context) }
         guard let folder = flags.templates else { return try DiscoveryService(options, context) }
         return try TemplatesService(options, folder: folder, context)
     }

@@ -1,6 +1,7 @@
 import Base
 import Catalog
 import Client
+import NetworkModel
 import Wire
 
 /// Keeps the catalog as the store has it, and tells who asked to know of every change.
@@ -15,7 +16,7 @@ final class CatalogFeed {
     private var nodeListeners: [() -> Void] = []
     /// What this machine offers is known here first. So the store's records of it are not believed: they
     /// go to whoever keeps them, with nil for one that is gone.
-    private let machine: String
+    let machine: String
     var onOwnRecord: ((_ id: String, Instance?) -> Void)?
     /// Who bears this machine's name, whenever that may have changed; nil for nobody.
     var onOwnNodeRecord: ((KeyValue?) -> Void)?
@@ -24,16 +25,25 @@ final class CatalogFeed {
 
     init(_ client: Client, machine: String) {
         self.machine = machine
-        for prefix in [SystemKeys.services, SystemKeys.nodes] {
+        // With the saved plan, services have their addresses after a reboot without the store.
+        for record in NetworkFiles.records(at: ContainerNetwork.recordsFile)?.records ?? []
+        where record.key.starts(with: SystemKeys.networkPlan) {
+            catalog.note(record.key, record.value)
+        }
+        for prefix in [SystemKeys.networkPlan, SystemKeys.services, SystemKeys.nodes] {
             replicas.append(
                 client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] notice in
-                    self?.heard(notice, of: prefix)
+                    prefix == SystemKeys.networkPlan
+                        ? self?.planChanged(notice) : self?.heard(notice, of: prefix)
                 })
         }
     }
 
-    /// `body` gets the name of every service whose instances have changed.
-    func onChange(_ body: @escaping (String) -> Void) { listeners.append(body) }
+    /// `body` gets the name of every service whose instances have changed, and first of all known ones.
+    func onChange(_ body: @escaping (String) -> Void) {
+        listeners.append(body)
+        for service in catalog.services { body(service.name) }
+    }
 
     /// `body` is called when machines came, went or changed.
     func onNodes(_ body: @escaping () -> Void) { nodeListeners.append(body) }
@@ -43,8 +53,17 @@ final class CatalogFeed {
         if catalog.set(id, of: service, instance, isFromStore: false) { tell([service]) }
     }
 
-    func instance(_ id: String) -> Instance? {
-        catalog[String(id.prefix { $0 != "/" })].named.first { $0.id == id }?.instance
+    func instance(_ id: String) -> Instance? { catalog.instance(id) }
+
+    /// The plan is never stale: a machine whose role predates it may not read it, and works without.
+    private func planChanged(_ notice: Replica.Notice) {
+        let peers = catalog.plan.peers
+        var changed: [String] = []
+        if case .whole(let pairs, _) = notice {
+            changed = catalog.keep(only: Set(pairs.map(\.key)), under: SystemKeys.networkPlan)
+        }
+        notice.replay(reset: {}, apply: { changed += catalog.note($0.key, $1).map { [$0] } ?? [] })
+        tell(changed + (catalog.plan.peers == peers ? [] : catalog.services.map(\.name)))
     }
 
     private func heard(_ notice: Replica.Notice, of prefix: [UInt8]) {

@@ -32,6 +32,7 @@ final class DNSServer {
         self.log = log
         self.feed = feed
         resolver = NameResolver(domain: options.domain, skyDomain: options.skyDomain)
+        resolver.machine = feed.machine
         resolver.serial = UInt32(truncatingIfNeeded: Loop.wallClock.nanoseconds / 1_000_000_000)
         forwarder = Forwarder(on: loop, options, log)
         open(options.listen, given)
@@ -168,7 +169,7 @@ final class DNSServer {
         let client = sender.address
         var known: [UInt8] = []
         var isNow = true
-        handleQuery(message, byStream: false, view) { [weak socket] reply in
+        handleQuery(message, from: client?.address, byStream: false, view) { [weak socket] reply in
             // An immediate response is batched with the others of this loop iteration.
             if isNow { known = reply } else if let client { socket?.send(reply, to: client) }
         }
@@ -182,6 +183,7 @@ final class DNSServer {
         var message: [UInt8]
         var byStream: Bool
         var view: DNSView
+        var container: ContainerClient?
         var reply: ([UInt8]) -> Void
         var skyReadings: [String: SkyTree.Reading] = [:]
 
@@ -193,7 +195,7 @@ final class DNSServer {
 
     /// Calls `reply` once, now or later; at once with no bytes for a message that is not a query.
     private func handleQuery(
-        _ message: Bytes, byStream: Bool, _ view: DNSView,
+        _ message: Bytes, from client: Address?, byStream: Bool, _ view: DNSView,
         _ deliver: @escaping ([UInt8]) -> Void
     ) {
         let reply: ([UInt8]) -> Void = { [weak self] response in
@@ -201,13 +203,23 @@ final class DNSServer {
             deliver(response)
         }
         do throws(Question.Fault) {
-            resolve(
+            askPodmanFirst(
                 Request(
                     question: try Question(reading: message), message: message.array,
-                    byStream: byStream, view: view, reply: reply))
+                    byStream: byStream, view: view, container: ContainerClient(at: client),
+                    reply: reply))
         } catch {
             guard case .refused(let code) = error else { return reply([]) }
             reply(Question.refusal(of: message, code))
+        }
+    }
+
+    private func askPodmanFirst(_ request: Request) {
+        guard let container = request.container, !container.nameServers.isEmpty,
+            request.question.name.labels(below: resolver.domain) == nil
+        else { return resolve(request) }
+        container.findNeighbour(request.question, on: loop) { [weak self] answer in
+            if let answer { request.send(answer) } else { self?.resolve(request) }
         }
     }
 
@@ -233,6 +245,7 @@ final class DNSServer {
     /// The copy of the resolver ends here, so that a later change does not copy its records.
     private func outcome(of request: Request) -> NameResolver.Outcome {
         var names = request.view.restrict(resolver)
+        names.clientNamespace = request.container?.namespace
         names.skyReadings = request.skyReadings
         return names.resolve(request.question, in: feed.catalog)
     }
@@ -294,8 +307,9 @@ final class DNSServer {
     }
 
     private func accept(_ stream: Stream, _ view: DNSView) {
+        let client = stream.remoteAddress
         view.accept(stream) { [weak self, weak view] message, reply in
-            view.map { self?.handleQuery(message, byStream: true, $0, reply) }
+            view.map { self?.handleQuery(message, from: client, byStream: true, $0, reply) }
         }
     }
 }

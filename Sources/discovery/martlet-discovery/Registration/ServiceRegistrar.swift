@@ -15,6 +15,7 @@ final class ServiceRegistrar {
     private let feed: CatalogFeed
     private let publisher: LeasedRecords
     private let prober: Prober
+    private let instancesFile: LocalInstancesFile
     private var services: LocalServices
     private var node: NodeRecord
     private var timer: Timer?
@@ -63,6 +64,7 @@ final class ServiceRegistrar {
                     "cannot publish this machine's services to the store: \(why); retrying")
             })
         prober = Prober(on: loop, agent: "martlet-discovery/\(Options.version)")
+        instancesFile = LocalInstancesFile(on: loop)
         legacyBridges = options.legacyFormats.map { LegacyRecordBridge(client, feed, $0, log) }
         services = LocalServices(
             host, generator: SeededGenerator(seed: Loop.seed(), name: "offers"))
@@ -129,6 +131,7 @@ final class ServiceRegistrar {
                 for desk in legacyBridges { desk.export(instance) }
             }
             let name = String(change.id.prefix { $0 != "/" })
+            instancesFile.set(change.id, change.instance)
             feed.set(change.id, of: name, change.instance)
             publisher.set(SystemKeys.services + Array(change.id.utf8), change.instance?.encoded)
             log.debug("'\(change.id)' is \(change.instance.map { "\($0.condition)" } ?? "removed")")
@@ -214,6 +217,7 @@ final class ServiceRegistrar {
         for id in previousRecords.sorted() { publisher.found(SystemKeys.services + Array(id.utf8)) }
         previousRecords = []
         publisher.resume()
+        instancesFile.begin()
         onLoaded?()
     }
 
@@ -272,6 +276,7 @@ final class ServiceRegistrar {
     }
 
     func close() {
+        instancesFile.close()
         api?.close()
         for desk in legacyBridges { desk.close() }
         units?.close()

@@ -3,6 +3,7 @@ import Base
 import Catalog
 import Daemon
 import EventLoop
+import NetworkModel
 import Prometheus
 import Relay
 import Wire
@@ -49,10 +50,12 @@ final class RouteController {
         for route in routes where !route.balancer.isEmpty {
             guard let listener = route.listener else { continue }
             samples["\(route.frontend.transport) \(route.frontend.address)"] = .init(
-                service: route.frontend.service, connections: listener.total,
+                service: (feed.catalog.resolve(route.frontend.service) ?? route.service)
+                    .description, connections: listener.total,
                 failures: listener.unserved)
         }
-        onUnreachable?(failures.observe(samples))
+        let byAddress = NetworkFiles.lines(at: ContainerNetwork.unreachableFile)
+        onUnreachable?((failures.observe(samples) + byAddress).withoutRepeats.sorted())
     }
 
     func collectMetrics(into page: inout Exposition) {
@@ -64,23 +67,42 @@ final class RouteController {
         RouteMetrics.collect(figures, into: &page)
     }
 
-    private func changed(_ service: String) {
-        let instances = feed.catalog[service].instances
-        if hasLabelRoutes { applyLabel(LabelRoute.of(service, instances), of: service) }
-        for route in routes where route.frontend.service == service { updateBackends(route) }
+    private func changed(_ name: String) {
+        let isNamed = { (route: OpenRoute) in
+            route.frontend.service == name || route.service.name == name
+        }
+        if hasLabelRoutes {
+            // Open routes come first, so that they give up their addresses before others take them.
+            let open = routes.filter { $0.isFromLabel && isNamed($0) }.map(\.service)
+            for id in open + feed.catalog.services(named: name).filter({ !open.contains($0) }) {
+                let label = feed.catalog.route(of: id).map { LabelRoute.parse(id.description, $0) }
+                applyLabel(label, of: id.description)
+            }
+        }
+        for route in routes where isNamed(route) { updateBackends(route) }
+    }
+
+    private func backend(_ instance: Instance) -> Backend? {
+        guard let endpoint = feed.catalog.plan.endpoint(of: instance, from: machine) else {
+            return nil
+        }
+        var backend = Backend(instance)
+        (backend.address, backend.port) = (endpoint.address, endpoint.port)
+        return backend
     }
 
     private func updateBackends(_ route: OpenRoute) {
         if route.frontend.isZoneFirst { route.balancer.zone = zone }
-        let backends = feed.catalog[route.frontend.service].routable.map(Backend.init)
+        let service =
+            route.isFromLabel ? feed.catalog[route.service] : feed.catalog[route.frontend.service]
+        let backends = service.routable.compactMap(backend)
             .filter { SocketAddress(literal: $0.address, port: $0.port) != nil }
         let left = route.balancer.setBackends(backends)
         if route.listener != nil, let kernelRoutes {
-            let present = feed.catalog[route.frontend.service].instances
-                .filter { $0.condition != .failing }
+            let present = service.instances.filter { $0.condition != .failing }
             kernelRoutes.set(
                 route.frontend, KernelRoute(route.frontend, backends, zone: route.balancer.zone),
-                present: backends + present.map(Backend.init))
+                present: backends + present.compactMap(backend))
         }
         guard let drain = route.frontend.drain else { return }
         for backendID in left { route.listener?.end(backendID, after: drain) }
@@ -187,6 +209,7 @@ final class RouteController {
 /// A route's listener and balancer. It stays alive until its last connection closes.
 private final class OpenRoute {
     let frontend: Frontend
+    let service: ServiceID
     let isFromLabel: Bool
     var balancer: Balancer
     var listener: (any ProxyListener)?
@@ -195,6 +218,7 @@ private final class OpenRoute {
 
     init(_ frontend: Frontend, _ isFromLabel: Bool) {
         self.frontend = frontend
+        service = ServiceID(frontend.service)
         self.isFromLabel = isFromLabel
         balancer = Balancer(frontend.policy, perInstance: frontend.perInstance)
     }

@@ -1,0 +1,122 @@
+internal import NetworkModel
+internal import UnitFiles
+internal import Wire
+
+/// What is open to clients outside the cluster. The rules and their description come from one list.
+package struct Firewall: Equatable, Sendable {
+    private struct Entry: Equatable {
+        /// Nil for all.
+        var ports: PortRange?
+        var sources: [String] = []
+        var reason: String
+    }
+
+    private let entries: [Entry]
+    private let machines: [String]
+    private let range: AddressRange?
+
+    private static let memberPorts: [(UInt16, String)] = [
+        (2380, "members that join or change their address (TLS)"),
+        (2385, "the CLI: logs, exec and updates (TLS)"), (2386, "machines that join (TLS)"),
+        (2390, "the store, for the CLI and workers (TLS)"),
+    ]
+    private static let trustedLinks = ["lo", ContainerNetwork.link, "podman*", "docker0"]
+
+    /// An opening for exactly the ports of SSH, a member or a unit limits their sources.
+    init(
+        _ settings: NetworkSettings, publicPorts: [(unit: String, ports: PortRange)],
+        machines: [String], range: AddressRange?
+    ) {
+        let fixed = [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
+        let needed =
+            fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
+            + publicPorts.map { Entry(ports: $0.ports, reason: "Public= of '\($0.unit)'") }
+        let configured = settings.openings.map { opening in
+            let reasons = needed.filter { $0.ports == opening.ports }.map(\.reason)
+            return Entry(
+                ports: opening.ports, sources: opening.sources,
+                reason: (reasons + ["the cloud-config"]).joined(separator: "; "))
+        }
+        let replaced = Set(configured.map(\.ports))
+        entries = needed.filter { !replaced.contains($0.ports) } + configured
+        (self.machines, self.range) = (Set(machines).sorted(), range)
+    }
+
+    var openPorts: [OpenPort] {
+        let sorted = entries.sorted {
+            $0.ports?.numbers.lowerBound ?? .max < $1.ports?.numbers.lowerBound ?? .max
+        }
+        return [OpenPort(ports: "icmp", reason: "ping, and errors of the network")]
+            + sorted.map {
+                OpenPort(
+                    ports: $0.ports?.description ?? "all", sources: $0.sources, reason: $0.reason)
+            }
+    }
+
+    package var table: RuleTable {
+        let trusted = Firewall.trustedLinks.map { "iifname \"\($0)\" accept" }
+        let known = "ct state established,related accept"
+        // A reset would end a connection that is older than the kernel's tracking.
+        let rest = ["ct state invalid drop", "tcp flags & (syn | ack) != syn drop", "goto refuse"]
+        let basics = [
+            "meta l4proto { icmp, ipv6-icmp } accept", "udp sport 67 udp dport 68 accept",
+            "ip6 saddr fe80::/10 udp dport 546 accept",
+        ]
+        let spoofed = range.map { ["ip daddr \($0) drop", "ip saddr \($0) drop"] } ?? []
+        return RuleTable(
+            name: ContainerNetwork.firewallTable,
+            chains: [
+                RuleTable.refusal, Firewall.metadata, .init(name: "admit", rules: admissions),
+                .init(
+                    name: "guard", type: "filter hook prerouting priority -300",
+                    rules: trusted + spoofed),
+                .init(
+                    name: "input", type: "filter hook input priority -1",
+                    rules: [known] + trusted + basics + ["jump admit"] + rest),
+                .init(
+                    name: "forward", type: "filter hook forward priority -1",
+                    rules: [known, "jump metadata"] + trusted + fullAccess
+                        + ["ct status dnat jump admit"] + rest),
+                .init(
+                    name: "output", type: "filter hook output priority -1",
+                    rules: [known, "meta skuid != 0 jump metadata"]),
+            ])
+    }
+
+    /// A published port has been translated by now, so the connection's original port decides.
+    private var admissions: [String] {
+        let cluster = AddressFamily.allCases.compactMap { family -> String? in
+            let addresses = machines.filter { AddressFamily(address: $0) == family }
+            guard !addresses.isEmpty else { return nil }
+            return "\(family.rawValue) saddr { \(addresses.joined(separator: ", ")) } "
+                + "\(Firewall.reversePath) accept"
+        }
+        let ports = entries.flatMap { entry -> [String] in
+            guard let ports = entry.ports else { return [] }
+            let match = "meta l4proto \(ports.transport) ct original proto-dst \(ports.span) accept"
+            return entry.sources.isEmpty
+                ? [match] : entry.sources.compactMap(Firewall.source).map { "\($0) \(match)" }
+        }
+        return cluster + fullAccess + ports
+    }
+
+    private var fullAccess: [String] {
+        entries.filter { $0.ports == nil }.flatMap(\.sources).compactMap(Firewall.source)
+            .map { "\($0) \(Firewall.reversePath) accept" }
+    }
+
+    /// A private address does not count when it arrives on the public card.
+    private static let reversePath = "fib saddr . iif oif exists"
+
+    private static func source(_ range: String) -> String? {
+        AddressFamily(range: range).map { "\($0.rawValue) saddr \(range)" }
+    }
+
+    /// Some clouds also serve DNS and NTP at these addresses. 168.63.129.16 is Azure's WireServer.
+    private static let metadata = RuleTable.Chain(
+        name: "metadata",
+        rules: [
+            "ip daddr { 169.254.169.254, 168.63.129.16 }",
+            "ip6 daddr { fd00:ec2::254, fd20:ce::254, fe80::a9fe:a9fe }",
+        ].map { "\($0) tcp dport != 53 goto refuse" })
+}

@@ -1,0 +1,105 @@
+/// What one machine's tunnels, service addresses and firewall should be.
+///
+/// - `HostNetwork` combines the settings, the cluster's records and what the shell observes.
+/// - `Tunnel` is the configuration of WireGuard and podman; `TunnelMonitor` probes the peers.
+/// - `ServiceRules` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
+/// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
+///
+/// Invariants:
+/// - All forwarding is done by the kernel, and goes on without this daemon.
+/// - Missing records never take a working tunnel down. Only the settings do.
+/// - No table but the two of `ContainerNetwork` is changed.
+///
+/// Imports: `Catalog`, `Balance`, `NetworkModel`, `UnitFiles`, `Wire`, `Base`. Never: sockets, files,
+/// clocks, the store.
+internal import Base
+package import NetworkModel
+package import UnitFiles
+package import Wire
+
+/// The contents of network.conf.
+package struct NetworkSettings: Equatable, Sendable {
+    package var wantsNetwork = false
+    /// Nil accepts the cluster's.
+    package var range: AddressRange?
+    package var wantsFirewall = false
+    package var isMember = false
+    package var openings: [FirewallOpening] = []
+
+    package init() {}
+
+    package var isOff: Bool { !wantsNetwork && !wantsFirewall }
+}
+
+package struct HostNetwork: Sendable {
+    package let machine: String
+    package let settings: NetworkSettings
+    package var records: NetworkRecords
+    package var monitor = TunnelMonitor()
+    package var facts = HostFacts()
+    /// Each unit's `Public=`, in the order of their names.
+    package var publicPorts: [(unit: String, ports: PortRange)] = []
+    /// The subnet in which containers are started at present.
+    package var subnetInUse: AddressRange?
+
+    package init(machine: String, _ settings: NetworkSettings) {
+        (self.machine, self.settings) = (machine, settings)
+        records = NetworkRecords(machine: machine)
+    }
+
+    private var plan: NetworkPlan { records.plan }
+    package var isInPlan: Bool { plan.peers[machine] != nil }
+
+    /// Nil while the machine has no subnet, or cannot begin to use it.
+    package var tunnel: Tunnel? {
+        guard settings.wantsNetwork, let range = plan.range, let subnet = plan.subnet(of: machine),
+            subnet == subnetInUse || overlap == nil
+        else { return nil }
+        // A wider range must not take over addresses of the machine's own networks.
+        guard facts.overlap(with: range) == nil || facts.hasTunnelRoute(range) else { return nil }
+        return Tunnel(of: machine, plan, range: range, subnet: subnet, mtu: mtu)
+    }
+
+    private var mtu: UInt32? {
+        facts.mtus[plan.peers[machine]?.address ?? ""].map {
+            min(
+                max($0, NetworkLimits.tunnelOverhead) - NetworkLimits.tunnelOverhead,
+                NetworkLimits.mtu.upperBound)
+        }
+    }
+
+    private var overlap: String? {
+        [settings.range, plan.range].lazy.compactMap { $0.flatMap(facts.overlap) }.first
+    }
+
+    /// Why the machine cannot be on the network, other than that a command has failed.
+    package var obstacle: String? {
+        guard settings.wantsNetwork else { return nil }
+        return overlap ?? plan.peers[machine].flatMap { $0.refusal.isEmpty ? nil : $0.refusal }
+    }
+
+    package func serviceRules(_ tunnel: Tunnel) -> ServiceRules {
+        ServiceRules(records, tunnel, facts, avoiding: Set(monitor.unreachable))
+    }
+
+    package var firewall: Firewall? {
+        guard settings.wantsFirewall else { return nil }
+        return Firewall(
+            settings, publicPorts: publicPorts, machines: plan.peers.values.map(\.address),
+            range: tunnel?.range)
+    }
+
+    /// Nil if the machine wants neither feature. `firewall` is the one that the kernel has.
+    package func status(publicKey: String, firewall: Firewall?, failure: String?) -> NetworkStatus?
+    {
+        guard !settings.isOff else { return nil }
+        // A range that does not fit this machine is not proposed to the cluster.
+        let isProposed = settings.range.flatMap(facts.overlap) == nil
+        return NetworkStatus(
+            wantsNetwork: settings.wantsNetwork && (isProposed || subnetInUse != nil),
+            range: isProposed ? settings.range?.description ?? "" : "", publicKey: publicKey,
+            subnet: subnetInUse?.description ?? "", mtu: mtu ?? 0, failure: failure ?? "",
+            unreachable: monitor.unreachable, dropsLargePackets: monitor.dropsLargePackets,
+            hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [])
+    }
+}

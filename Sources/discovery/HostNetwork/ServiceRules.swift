@@ -1,0 +1,153 @@
+internal import Balance
+internal import Catalog
+package import NetworkModel
+internal import UnitFiles
+internal import Wire
+
+/// The rules that balance each service's address over its instances.
+package struct ServiceRules {
+    private struct Target {
+        var instance: Instance
+        var endpoint: NetworkPlan.Endpoint
+    }
+
+    /// The kernel keeps sending a UDP flow to its instance, so the flows of one that is gone are deleted.
+    package private(set) var datagramEndpoints: [NetworkPlan.Endpoint] = []
+    private var services: [(address: IPv4Address, rules: [String])] = []
+    private let records: NetworkRecords
+    private let tunnel: Tunnel
+    private let facts: HostFacts
+
+    init(_ records: NetworkRecords, _ tunnel: Tunnel, _ facts: HostFacts, avoiding: Set<String>) {
+        (self.records, self.tunnel, self.facts) = (records, tunnel, facts)
+        let lost = records.lostInstances
+        var targets: [IPv4Address: [Target]] = [:]
+        for id in records.plan.services.keys.sorted() {
+            guard let address = records.plan.address(of: id) else { continue }
+            let service = records.catalog[id]
+            let candidates = service.instances.isEmpty ? lost[id] ?? [] : service.routable
+            let reachable = candidates.filter { !avoiding.contains($0.machine) }
+            let chosen = (reachable.isEmpty ? service.routable : reachable).compactMap(target)
+            let priority = chosen.map(\.instance.priority).min()
+            targets[address, default: []] += chosen.filter { $0.instance.priority == priority }
+            datagramEndpoints += chosen.filter { $0.instance.transport == .udp }.map(\.endpoint)
+        }
+        services = targets.keys.sorted().map { ($0, ServiceRules.rules(targets[$0]!)) }
+    }
+
+    /// A connection is translated once on each machine, so a local published port is skipped.
+    private func target(_ instance: Instance) -> Target? {
+        guard var endpoint = records.plan.endpoint(of: instance, from: records.machine) else {
+            return nil
+        }
+        if !endpoint.isContainer, instance.machine == records.machine,
+            facts.mtus[instance.address] != nil,
+            let container = facts.published[
+                PortRange(endpoint.port, isUDP: instance.transport == .udp)]
+        {
+            endpoint = container
+        }
+        guard IPv4Address(endpoint.address)?.isLoopback == false else { return nil }
+        return Target(instance: instance, endpoint: endpoint)
+    }
+
+    private static func rules(_ targets: [Target]) -> [String] {
+        var (ports, byPort) = ([PortRange](), [PortRange: [Target]]())
+        for target in targets {
+            for number in target.instance.servicePorts {
+                let port = PortRange(number, isUDP: target.instance.transport == .udp)
+                if byPort[port] == nil { ports.append(port) }
+                byPort[port, default: []].append(target)
+            }
+        }
+        var seen: Set<String> = []
+        let containers = targets.filter {
+            $0.endpoint.isContainer && seen.insert($0.endpoint.address).inserted
+        }
+        return ports.map { port in
+            let count = port.isUDP ? "" : ConnectionCounts.statement + " "
+            return "\(port.transport) dport \(port.span) \(count)dnat ip addr . port to "
+                + choice(byPort[port]!) { "\($0.address) . \($0.port)" }
+        } + (containers.isEmpty ? [] : ["dnat to " + choice(containers, \.address)])
+    }
+
+    /// Instances of equal weight take turns. Otherwise each has an interval of random numbers.
+    private static func choice(_ targets: [Target], _ value: (NetworkPlan.Endpoint) -> String)
+        -> String
+    {
+        let weights = targets.map { Backend($0.instance).weight }
+        let isEven = weights.allSatisfy { $0 == weights[0] }
+        var (total, entries) = (0, [String]())
+        for (target, weight) in zip(targets, weights) {
+            let width = isEven ? 1 : weight
+            let key = width == 1 ? "\(total)" : "\(total)-\(total + width - 1)"
+            entries.append("\(key) : \(value(target.endpoint))")
+            total += width
+        }
+        return
+            "numgen \(isEven ? "inc" : "random") mod \(total) map { \(entries.joined(separator: ", ")) }"
+    }
+
+    package var table: RuleTable {
+        let served = services.filter { !$0.rules.isEmpty }
+        let entries = served.map { "\($0.address) : goto to-\($0.address)" }.joined(separator: ", ")
+        return RuleTable(
+            name: ContainerNetwork.servicesTable,
+            chains: served.map { .init(name: "to-\($0.address)", rules: $0.rules) }
+                + [
+                    .init(
+                        name: "services",
+                        rules: served.isEmpty ? [] : ["ip daddr vmap { \(entries) }"])
+                ]
+                + translation + filter,
+            sets: ["\(ConnectionCounts.set) { \(ConnectionCounts.declaration) }"])
+    }
+
+    /// These come after netavark's DNAT at -100, and before its masquerading at 100.
+    private var translation: [RuleTable.Chain] {
+        let (range, subnet, link) = (tunnel.range, tunnel.subnet, "\"\(ContainerNetwork.link)\"")
+        let dispatch = "ip daddr \(range.serviceRange) goto services"
+        // A service of the machine itself may listen on the machine's address alone.
+        let own = IPv4Address(records.plan.peers[records.machine]?.address ?? "").map {
+            ["iifname \(link) ip daddr \(subnet.gateway) meta l4proto { tcp, udp } dnat to \($0)"]
+        }
+        let sources = [
+            "oifname \(link) ip saddr != \(subnet) snat to \(subnet.gateway)",
+            // The answer must pass this machine again, which it would not on one bridge or outside.
+            "ct original ip daddr \(range.serviceRange) oifname != { \(link), \"lo\" } masquerade",
+            // This keeps netavark from hiding the container. 0x2000 marks what it has to masquerade.
+            "ip saddr \(range) ip daddr \(range) meta mark & 0x2000 == 0 snat to ip saddr",
+        ]
+        return [
+            .init(
+                name: "arriving", type: "nat hook prerouting priority -95",
+                rules: [dispatch] + (own ?? [])),
+            .init(name: "local", type: "nat hook output priority -95", rules: [dispatch]),
+            .init(name: "leaving", type: "nat hook postrouting priority 99", rules: sources),
+        ]
+    }
+
+    private var filter: [RuleTable.Chain] {
+        let link = "\"\(ContainerNetwork.link)\""
+        let unserved = "ip daddr \(tunnel.range.serviceRange) goto refuse"
+        // A container keeps the MTU that it was started with.
+        let clamp = "tcp flags & syn == syn tcp option maxseg size set rt mtu"
+        // Without the link, the default route would carry these packets in plain text.
+        let leak =
+            "ip daddr \(tunnel.range) oifname != { \(link), \"lo\" } oifname != \"podman*\" drop"
+        let answer =
+            "tcp flags & (syn | ack) == syn | ack ct original ip daddr \(tunnel.range.serviceRange) "
+            + ConnectionCounts.statement
+        return [
+            RuleTable.refusal,
+            .init(name: "answers", type: "filter hook prerouting priority 0", rules: [answer]),
+            .init(
+                name: "forward", type: "filter hook forward priority -2",
+                rules: [unserved, "oifname \(link) \(clamp)", "iifname \(link) \(clamp)"]),
+            .init(
+                name: "output", type: "filter hook output priority -2",
+                rules: [unserved, "oifname != \"lo\" \(answer)"]),
+            .init(name: "leaks", type: "filter hook postrouting priority 0", rules: [leak]),
+        ]
+    }
+}

@@ -1,0 +1,102 @@
+internal import Base
+package import NetworkModel
+internal import Wire
+
+/// A machine's WireGuard link, and the podman network behind it.
+package struct Tunnel: Equatable, Sendable {
+    package struct Peer: Equatable, Sendable {
+        package let name: String
+        let key: String
+        let endpoint: String
+        package let subnet: AddressRange
+    }
+
+    package let range: AddressRange
+    package let subnet: AddressRange
+    package let mtu: UInt32
+    /// In the order of their names.
+    package let peers: [Peer]
+
+    init(
+        of machine: String, _ plan: NetworkPlan, range: AddressRange, subnet: AddressRange,
+        mtu: UInt32?
+    ) {
+        (self.range, self.subnet) = (range, subnet)
+        let smallest = [mtu, plan.mtu].compactMap { $0 }.min() ?? NetworkLimits.defaultMTU
+        self.mtu = max(smallest, NetworkLimits.mtu.lowerBound)
+        peers = plan.peers.sorted { $0.key < $1.key }.compactMap { name, peer in
+            guard name != machine, NetworkPlan.isKey(peer.publicKey),
+                let subnet = plan.subnet(of: name),
+                let family = AddressFamily(address: peer.address),
+                IPv4Address(peer.address).map(range.contains) != true
+            else { return nil }
+            let host = family == .ipv4 ? peer.address : "[\(peer.address)]"
+            return Peer(
+                name: name, key: peer.publicKey, endpoint: "\(host):\(ContainerNetwork.port)",
+                subnet: subnet)
+        }
+    }
+
+    /// The input of `wg syncconf`, which leaves the sessions of unchanged peers alone.
+    package func configuration(privateKey: String) -> String {
+        "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(ContainerNetwork.port)\n"
+            + peers.map {
+                "[Peer]\nPublicKey = \($0.key)\nEndpoint = \($0.endpoint)\nAllowedIPs = \($0.subnet)\n"
+            }.joined()
+    }
+
+    /// The input of `ip -batch`. Peers drop any source outside the subnet, so the route names one.
+    package func linkCommands(replacing old: AddressRange?) -> String {
+        let device = "dev \(ContainerNetwork.link)"
+        return (old == subnet ? "" : "address flush \(device)\n") + """
+            link set \(device) mtu \(mtu) up
+            address replace \(subnet.gateway)/32 \(device)
+            route replace \(range) \(device) src \(subnet.gateway)
+
+            """
+    }
+
+    package func isRouted(_ facts: HostFacts) -> Bool { facts.hasTunnelRoute(range) }
+
+    /// As `podman network create` would write it. That command refuses a subnet in which the machine
+    /// has an address, and needs far more rights than the daemon has.
+    package var podmanNetwork: String {
+        let digits = String(subnet.first.number, radix: 16)
+        let id = String(String(repeating: digits, count: 10).prefix(64))
+        let leases = NetworkLimits.dynamicHosts
+        return """
+            {
+              "name": "\(subnet.podmanNetwork)",
+              "id": "\(id)",
+              "driver": "bridge",
+              "network_interface": "\(subnet.bridge)",
+              "subnets": [{
+                "subnet": "\(subnet)",
+                "gateway": "\(subnet.gateway)",
+                "lease_range": {
+                  "start_ip": "\(subnet[leases.lowerBound])",
+                  "end_ip": "\(subnet[leases.upperBound])"
+                }
+              }],
+              "dns_enabled": false,
+              "options": {"mtu": "\(mtu)"},
+              "ipam_options": {"driver": "host-local"}
+            }
+
+            """
+    }
+
+    /// A drop-in for containers.conf(5).
+    package var podmanSettings: String {
+        """
+        # Written by \(ContainerNetwork.unit).
+        [containers]
+        # As with Docker, a service's bare name comes before the machine's search domains.
+        dns_options = ["ndots:0"]
+
+        [network]
+        default_network = "\(subnet.podmanNetwork)"
+
+        """
+    }
+}

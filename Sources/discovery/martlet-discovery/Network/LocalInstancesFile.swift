@@ -1,0 +1,47 @@
+import Base
+import Daemon
+import EventLoop
+import NetworkModel
+import Wire
+
+/// Passes this machine's instances to the network's daemon, so that they need not go through the store.
+final class LocalInstancesFile {
+    private var instances: [String: Instance] = [:]
+    private var start: Timer?
+    private var isWriting = false
+
+    /// The file of the last process stays until the units have been found and checked again.
+    private static let delay = Instant.Span.seconds(5)
+
+    init(on loop: Loop) {
+        start = Timer(on: loop) { [weak self] _ in self?.begin() }
+        start?.start(after: LocalInstancesFile.delay)
+    }
+
+    func begin() {
+        close()
+        isWriting = true
+        write()
+    }
+
+    func set(_ id: String, _ instance: Instance?) {
+        instances[id] = instance
+        write()
+    }
+
+    private func write() {
+        let path = ContainerNetwork.localInstancesFile
+        guard isWriting,
+            [ContainerNetwork.configFile, path].contains(where: { FileStamp(of: $0) != nil })
+        else { return }
+        let records = instances.sorted { $0.key < $1.key }.map {
+            SavedRecord(key: SystemKeys.services + Array($0.utf8), value: $1.encoded)
+        }
+        // The reader uses the store's records if there is no file.
+        if (try? SmallFile.replace(path, SavedRecords(records: records).encoded)) == nil {
+            try? SmallFile.remove(path)
+        }
+    }
+
+    func close() { start.take()?.close() }
+}

@@ -1,0 +1,96 @@
+import Daemon
+import DaemonMain
+import HostNetwork
+import NetworkModel
+import UnitFiles
+import Wire
+
+/// Saves the records for a start without the store, and reads what the machine's other daemons write.
+final class NetworkFiles {
+    private let log: Log
+    private var stamps: [String: FileStamp] = [:]
+    private var isSaved = false
+    private var isFailing = false
+
+    private static let watched = [
+        ContainerNetwork.localInstancesFile, ContainerNetwork.publicPortsFolder,
+        ContainerNetwork.containersFolder,
+    ]
+
+    init(_ log: Log) { self.log = log }
+
+    static var isJoining: Bool {
+        FileStamp(of: "/etc/martlet/provision.conf") != nil
+            && FileStamp(of: StoreSettings.clusterFile) == nil
+    }
+
+    static func records(at path: String) -> SavedRecords? {
+        (try? SmallFile.read(path, limit: NetworkLimits.savedBytes))
+            .flatMap { try? SavedRecords(decoding: $0.span) }
+    }
+
+    static func lines(at path: String) -> [String] {
+        let bytes = (try? SmallFile.read(path, limit: 64 << 10)) ?? []
+        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+    }
+
+    func load(into network: inout HostNetwork) {
+        for record in NetworkFiles.records(at: ContainerNetwork.recordsFile)?.records ?? [] {
+            network.records.apply(record.key, record.value)
+        }
+        network.subnetInUse = NetworkFiles.lines(at: ContainerNetwork.subnetFile).first
+            .flatMap { AddressRange($0) }
+        save(network.records)
+    }
+
+    var hasChanges: Bool { NetworkFiles.watched.contains { FileStamp(of: $0) != stamps[$0] } }
+
+    /// `onContainers` is called if a container may have come or gone.
+    func refresh(_ network: inout HostNetwork, onContainers: () -> Void) {
+        isSaved = false
+        guard hasChanges else { return }
+        for path in NetworkFiles.watched { stamps[path] = FileStamp(of: path) }
+        onContainers()
+        if let local = NetworkFiles.records(at: ContainerNetwork.localInstancesFile) {
+            network.records.setLocalInstances(local)
+        }
+        let folder = ContainerNetwork.publicPortsFolder
+        guard let units = try? SmallFile.names(in: folder) else { return }
+        network.publicPorts = units.flatMap { unit in
+            NetworkFiles.lines(at: "\(folder)/\(unit)").compactMap { try? PortRange($0) }
+                .map { (unit, $0) }
+        }
+    }
+
+    func save(_ records: NetworkRecords) {
+        guard !isSaved else { return }
+        let (path, bytes) = (ContainerNetwork.recordsFile, records.saved.encoded)
+        do {
+            if (try? SmallFile.read(path, limit: NetworkLimits.savedBytes)) != bytes {
+                try SmallFile.replace(path, bytes)
+            }
+            if FileStamp(of: ContainerNetwork.markerFile) == nil {
+                try SmallFile.replace(ContainerNetwork.markerFile, [])
+            }
+            (isSaved, isFailing) = (true, false)
+        } catch {
+            if !isFailing { log.warning("cannot save the network's records: \(error); retrying") }
+            isFailing = true
+        }
+    }
+
+    func publish(unreachable services: [String]) {
+        do {
+            try SmallFile.replace(
+                ContainerNetwork.unreachableFile, Array(services.joined(separator: "\n").utf8))
+        } catch {
+            log.warning("cannot report which services are unreachable: \(error)")
+        }
+    }
+
+    func removeRecords() {
+        for path in [ContainerNetwork.recordsFile, ContainerNetwork.markerFile] {
+            try? SmallFile.remove(path)
+        }
+    }
+}

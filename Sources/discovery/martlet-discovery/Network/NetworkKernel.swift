@@ -1,0 +1,208 @@
+import Base
+import Daemon
+import EventLoop
+import HostNetwork
+import NetworkModel
+import Relay
+
+/// Runs ip(8), wg(8) and nft(8). As programs, they take no memory between changes.
+final class NetworkKernel {
+    private struct Failure: Error, CustomStringConvertible { let description: String }
+
+    /// What the kernel has been given.
+    private(set) var tunnel: Tunnel?
+    private(set) var firewall: Firewall?
+    private(set) var publicKey = ""
+    var needsLinks = true
+    var needsPublishedPorts = true
+    private(set) var hasEarlierRules = false
+
+    /// A nil value stands for a table that is known to be absent.
+    private var tables: [String: RuleTable?] = [:]
+    private var privateKey = ""
+    private var datagramEndpoints: [NetworkPlan.Endpoint] = []
+    private let daemonLoop: Loop
+    private lazy var filter = PacketFilter(on: daemonLoop)
+    /// Not the daemon's: nothing else may run while a change is half applied.
+    private let loop = Loop()
+
+    private static let inputFile = "/run/martlet-network/input"
+    private static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
+    private static let timeout = Instant.Span.seconds(20)
+
+    init(on loop: Loop) {
+        daemonLoop = loop
+        let listed = (try? run(["nft", "list", "tables"])) ?? ""
+        hasEarlierRules = [ContainerNetwork.servicesTable, ContainerNetwork.firewallTable]
+            .contains { listed.contains($0) }
+    }
+
+    /// Returns the first failure. One of the network does not keep the firewall down.
+    func apply(_ network: inout HostNetwork, holdsFirewall: Bool) -> String? {
+        var failure: String?
+        do {
+            try readFacts(&network.facts)
+            try network.settings.wantsNetwork ? connect(&network) : disconnect(&network)
+        } catch {
+            (failure, needsLinks) = ("cannot set up the container network: \(error)", true)
+        }
+        guard !holdsFirewall else { return failure }
+        do {
+            let wanted = network.firewall
+            try set(ContainerNetwork.firewallTable, wanted?.table)
+            firewall = wanted
+        } catch {
+            failure = failure ?? "cannot set up the firewall: \(error)"
+        }
+        return failure
+    }
+
+    /// True if something has changed that `apply` should see, such as after `nft flush ruleset`.
+    func inspect(_ network: inout HostNetwork) -> Bool {
+        let (facts, count) = (network.facts, tables.count)
+        needsLinks = network.settings.wantsNetwork
+        guard (try? readFacts(&network.facts)) != nil,
+            let listed = try? run(["nft", "list", "tables"])
+        else { return true }
+        tables = tables.filter { $0.value == nil || listed.contains($0.key) }
+        return tables.count != count || network.facts != facts
+    }
+
+    /// The input of `ConnectionCounts`; nil if the table is gone.
+    func connectionCounts() -> String? {
+        try? run([
+            "nft", "--json", "list set \(ContainerNetwork.servicesTable) \(ConnectionCounts.set)",
+        ])
+    }
+
+    private func readFacts(_ facts: inout HostFacts) throws {
+        guard needsLinks else { return }
+        guard facts.read(links: try run(["ip", "-json", "address"])) else {
+            throw Failure(description: "the output of 'ip -json address' is not a list")
+        }
+        let routes = try SmallFile.read("/proc/self/net/route", limit: NetworkLimits.savedBytes)
+        facts.read(routes: String(decoding: routes, as: UTF8.self))
+        needsLinks = false
+    }
+
+    // MARK: The container network
+
+    private func connect(_ network: inout HostNetwork) throws {
+        if !network.facts.hasLink { try addLink(&network) }
+        if publicKey.isEmpty { try loadKey() }
+        guard let wanted = network.tunnel else { return }
+        if wanted != tunnel || !wanted.isRouted(network.facts) {
+            try run(
+                ["wg", "syncconf", ContainerNetwork.link],
+                wanted.configuration(privateKey: privateKey))
+            try run(
+                ["ip", "-batch"],
+                wanted.linkCommands(replacing: tunnel?.subnet ?? network.subnetInUse))
+            (tunnel, needsLinks) = (wanted, true)
+            try readFacts(&network.facts)
+        }
+        if needsPublishedPorts {
+            // The table does not exist before the first container.
+            let exists = try run(["nft", "list", "tables"]).contains("inet netavark")
+            network.facts.read(
+                netavark: exists ? try run(["nft", "list", "table", "inet", "netavark"]) : "")
+            needsPublishedPorts = false
+        }
+        try balance(network.serviceRules(wanted))
+        // These come last, so that a full disk does not keep the rules from changing.
+        try keep(
+            "/etc/containers/networks/\(wanted.subnet.podmanNetwork).json", wanted.podmanNetwork)
+        try keep(NetworkKernel.podmanSettings, wanted.podmanSettings)
+        try keep(ContainerNetwork.subnetFile, wanted.subnet.description)
+        network.subnetInUse = wanted.subnet
+    }
+
+    private func addLink(_ network: inout HostNetwork) throws {
+        (tunnel, needsLinks) = (nil, true)
+        do {
+            try run(["ip", "link", "add", ContainerNetwork.link, "type", "wireguard"])
+        } catch let failure as Failure where failure.description.contains("Unknown device type") {
+            throw Failure(
+                description: "the kernel has no WireGuard; use Linux 5.6 or later with the module "
+                    + "'wireguard', or turn 'martlet.network' off")
+        }
+        try readFacts(&network.facts)
+    }
+
+    /// A damaged key is replaced: the other machines learn the new one from the store.
+    private func loadKey() throws {
+        do throws(SmallFile.Fault) {
+            privateKey = String(
+                decoding: try SmallFile.read(ContainerNetwork.keyFile, limit: 4_096), as: UTF8.self)
+        } catch {
+            guard error.isMissing else { throw error }
+            privateKey = ""
+        }
+        if !NetworkPlan.isKey(privateKey) {
+            privateKey = try run(["wg", "genkey"]).filter { !$0.isWhitespace }
+            try SmallFile.replace(ContainerNetwork.keyFile, Array(privateKey.utf8), mode: 0o600)
+        }
+        publicKey = try run(["wg", "pubkey"], input: Array(privateKey.utf8)).filter {
+            !$0.isWhitespace
+        }
+    }
+
+    private func balance(_ rules: ServiceRules) throws {
+        try set(ContainerNetwork.servicesTable, rules.table)
+        let current = Set(rules.datagramEndpoints)
+        for gone in datagramEndpoints where !current.contains(gone) {
+            if let address = SocketAddress(literal: gone.address, port: gone.port) {
+                filter.forget(address)
+            }
+        }
+        datagramEndpoints = rules.datagramEndpoints
+    }
+
+    /// podman's network stays, as a local bridge for the containers that are on it.
+    private func disconnect(_ network: inout HostNetwork) throws {
+        for path in [ContainerNetwork.subnetFile, NetworkKernel.podmanSettings]
+        where FileStamp(of: path) != nil { try SmallFile.remove(path) }
+        network.subnetInUse = nil
+        try set(ContainerNetwork.servicesTable, nil)
+        guard network.facts.hasLink else { return }
+        try run(["ip", "link", "delete", ContainerNetwork.link])
+        needsLinks = true
+    }
+
+    // MARK: Commands
+
+    /// If a change is refused, another program has probably altered the table, and all of it is replaced.
+    private func set(_ name: String, _ table: RuleTable?) throws {
+        guard tables[name] != .some(table) else { return }
+        let old = tables.removeValue(forKey: name) ?? nil
+        do {
+            try run(["nft", "-f"], table?.commands(replacing: old) ?? RuleTable.removal(of: name))
+            tables[name] = .some(table)
+        } catch  where old != nil {
+            try set(name, table)
+        }
+    }
+
+    private func keep(_ path: String, _ text: String) throws {
+        guard (try? SmallFile.read(path, limit: 4_096)) != Array(text.utf8) else { return }
+        try SmallFile.makeFolder(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
+        try SmallFile.replace(path, Array(text.utf8))
+    }
+
+    /// The text is passed as a file, because these programs cannot open a socket as /dev/stdin.
+    private func run(_ words: [String], _ text: String) throws {
+        try SmallFile.replace(NetworkKernel.inputFile, Array(text.utf8), mode: 0o600)
+        defer { try? SmallFile.remove(NetworkKernel.inputFile) }
+        try run(words + [NetworkKernel.inputFile])
+    }
+
+    @discardableResult
+    private func run(_ words: [String], input: [UInt8]? = nil) throws -> String {
+        let done = Subprocess(words, input: input, timeout: NetworkKernel.timeout, on: loop)
+        guard done.status == 0 else {
+            let command = words.prefix(2).joined(separator: " ")
+            throw Failure(description: "'\(command)' failed: \(done.errors.prefix(300))")
+        }
+        return done.output
+    }
+}

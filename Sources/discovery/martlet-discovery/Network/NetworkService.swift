@@ -1,0 +1,169 @@
+import Base
+import Client
+import Daemon
+import DaemonMain
+import DiscoveryConfig
+import EventLoop
+import HostNetwork
+import NetworkModel
+import Offers
+import Wire
+
+/// Keeps the kernel's tunnels and rules as `HostNetwork` wants them. They stay when it stops.
+///
+/// It is a process of its own because it needs CAP_NET_ADMIN, which the process that serves HTTP and
+/// DNS must not have.
+final class NetworkService: Service {
+    private let context: DaemonContext
+    private let kernel: NetworkKernel
+    private let files: NetworkFiles
+    private var network: HostNetwork
+    private var publisher: StatusPublisher?
+    private var replicas: [Replica] = []
+    private var unread = Set(NetworkRecords.prefixes)
+    private var timer: Timer?
+    private var pending: Timer?
+    private var pinger: Pinger?
+    private var counts = ConnectionCounts()
+    private var ticks = 0
+    private var isReady = false
+    private(set) var healthFailure: String?
+
+    private static let interval = Instant.Span.seconds(2)
+    /// For so many intervals after its start, it waits for the store before it acts without.
+    private static let patience = 3
+    /// At every so many intervals it looks for what other programs have changed.
+    private static let inspection = 15
+    /// At every so many intervals it reads how many connections have failed.
+    private static let counting = 5
+
+    init(_ options: Options, _ context: DaemonContext) throws {
+        self.context = context
+        network = HostNetwork(machine: options.host.machine, options.network)
+        files = NetworkFiles(context.log)
+        kernel = NetworkKernel(on: context.loop)
+        files.load(into: &network)
+        pending = Timer(on: context.loop) { [weak self] _ in self?.reconcile() }
+        timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }
+        timer?.start(every: NetworkService.interval)
+        // martlet-provision restarts this daemon when the machine has joined.
+        if !NetworkFiles.isJoining { try follow(options.store) }
+        reconcile()
+    }
+
+    private func follow(_ store: StoreSettings) throws {
+        let client = context.connect(store, keyring: try context.keyring(store))
+        publisher = StatusPublisher(client, machine: network.machine, context.log)
+        replicas = NetworkRecords.prefixes.map { prefix in
+            client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
+                self?.receive($0, under: prefix)
+            }
+        }
+    }
+
+    private func receive(_ notice: Replica.Notice, under prefix: [UInt8]) {
+        if case .whole(let pairs, _) = notice {
+            unread.remove(prefix)
+            network.records.keep(only: Set(pairs.map(\.key)), under: prefix)
+        }
+        notice.replay(reset: {}, apply: { network.records.apply($0.key, $1) })
+        if prefix == SystemKeys.networkPlan { kernel.needsLinks = true }
+        if pending?.isActive == false { pending?.start(after: .milliseconds(0)) }
+    }
+
+    private func tick() {
+        ticks += 1
+        if network.settings.isOff { return finishRemoval() }
+        let isDue = !countConnections() || ticks % NetworkService.inspection == 0
+        let changes = [
+            probe(), network.records.review(), files.hasChanges,
+            isDue && kernel.inspect(&network), ticks <= NetworkService.patience,
+            healthFailure != nil,
+        ]
+        if changes.contains(true) { reconcile() }
+        files.save(network.records)
+        publisher?.retry()
+    }
+
+    /// False if the kernel has lost its counters.
+    private func countConnections() -> Bool {
+        guard kernel.tunnel != nil,
+            !network.records.plan.services.isEmpty && ticks % NetworkService.counting == 1
+                || counts.isSuspicious
+        else { return true }
+        guard let text = kernel.connectionCounts() else { return false }
+        let before = counts.unreachable
+        counts.observe(text, network.records)
+        if counts.unreachable != before { files.publish(unreachable: counts.unreachable) }
+        return true
+    }
+
+    /// True if a tunnel has begun or ceased to work.
+    private func probe() -> Bool {
+        guard let tunnel = kernel.tunnel else { return false }
+        if pinger?.source != tunnel.subnet.gateway { pinger = Pinger(from: tunnel.subnet.gateway) }
+        guard let pinger else { return false }
+        let before = (network.monitor.unreachable, network.monitor.dropsLargePackets)
+        pinger.send(network.monitor.round(tunnel.peers, answers: pinger.answers()), mtu: tunnel.mtu)
+        return before != (network.monitor.unreachable, network.monitor.dropsLargePackets)
+    }
+
+    private func reconcile() {
+        files.refresh(&network) { kernel.needsPublishedPorts = true }
+        let isPatient =
+            publisher != nil && ticks < NetworkService.patience && !network.settings.isOff
+        // The rules of the last process are newer than its saved records.
+        if isPatient, !unread.isEmpty, kernel.hasEarlierRules { return }
+        let hadTunnel = kernel.tunnel != nil
+        // A first firewall would shut out the other machines until the plan lists them.
+        let holdsFirewall = isPatient && !network.isInPlan
+        report(kernel.apply(&network, holdsFirewall: holdsFirewall) ?? network.obstacle)
+        if !hadTunnel { _ = probe() }
+        publisher?.set(
+            network.status(
+                publicKey: kernel.publicKey, firewall: kernel.firewall, failure: healthFailure))
+        // The scheduler starts after this, and should find the subnet. In a new cluster it allocates that.
+        let isNewCluster = unread.isEmpty && network.records.plan.head == nil
+        let isSettled = network.settings.wantsNetwork ? kernel.tunnel != nil : !holdsFirewall
+        if isReady {
+            context.report(summary)
+        } else if isSettled || isNewCluster || !isPatient || healthFailure != nil {
+            isReady = true
+            context.ready(summary)
+        }
+    }
+
+    private func report(_ failure: String?) {
+        guard failure != healthFailure else { return }
+        healthFailure = failure
+        if let failure { context.log.error(failure) } else { context.log.notice(summary) }
+    }
+
+    private var summary: String {
+        let tunnel = kernel.tunnel.map {
+            "subnet \($0.subnet), MTU \($0.mtu), \(counted($0.peers.count, "peer"))"
+        }
+        let absence = network.settings.wantsNetwork ? "waiting for a subnet" : "network off"
+        return healthFailure
+            ?? "\(tunnel ?? absence); firewall \(kernel.firewall == nil ? "off" : "on")"
+    }
+
+    /// With both features off, it runs only until the kernel and the store have nothing left of them.
+    private func finishRemoval() {
+        if healthFailure != nil { reconcile() }
+        publisher?.retry()
+        guard healthFailure == nil, publisher?.isSettled != false else { return }
+        files.removeRecords()
+        context.log.info("the container network and the firewall are off")
+        context.loop.stop()
+    }
+
+    func stop(then done: @escaping () -> Void) {
+        files.save(network.records)
+        for replica in replicas { replica.cancel() }
+        timer?.close()
+        pending.take()?.close()
+        publisher?.close()
+        done()
+    }
+}
