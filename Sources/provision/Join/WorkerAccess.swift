@@ -14,7 +14,7 @@ package struct WorkerAccess: Equatable, Sendable {
     package static let sharedPermissions = [
         Permission(space: .cluster, right: .inspect),
         prefix(SystemKeys.services, .read), prefix(SystemKeys.nodes, .read),
-        prefix(SystemKeys.trust, .read),
+        prefix(SystemKeys.trust, .read), prefix(SystemKeys.networkPlan, .read),
         Permission(space: .treePaths, mode: .read, key: Array("/skydns".utf8)),
         Permission(
             space: .treePaths, mode: .read, key: Array("/skydns/".utf8),
@@ -52,7 +52,7 @@ package struct WorkerAccess: Equatable, Sendable {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
             SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
-            SystemKeys.trustReports,
+            SystemKeys.trustReports, SystemKeys.networkStatuses,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }

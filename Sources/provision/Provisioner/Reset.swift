@@ -1,6 +1,7 @@
 package import CloudConfig
 internal import Daemon
 internal import DataSources
+internal import NetworkModel
 
 /// `martlet machine reset`: returns the machine to the state before its first provisioning, or makes
 /// the copy of a disk a new machine.
@@ -17,6 +18,7 @@ extension Provisioner {
         [Paths.clusterSettings, Records.directory + "/join"]
         + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
         + ["store", "keys", "scheduler"].map { "/var/lib/martlet/" + $0 }
+        + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
     private static let keptRecords = ["user-data", "source", "reset"]
 

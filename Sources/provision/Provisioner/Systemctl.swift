@@ -1,6 +1,7 @@
 internal import CloudConfig
 internal import Daemon
 internal import DataSources
+internal import NetworkModel
 
 /// The requests of provisioning. They go through systemctl(1), which also works on a directory tree
 /// and before D-Bus is up.
@@ -54,7 +55,7 @@ extension Systemctl {
             Names.isHostName(hostName) ? ["martlet-store@\(Names.short(hostName)).service"] : []
         let units =
             ["martlet-store.socket", "martlet-discovery.socket", "martlet-discovery.service"]
-            + ["martlet-scheduler.service", Systemctl.joinService] + stores
+            + ["martlet-scheduler.service", ContainerNetwork.unit, Systemctl.joinService] + stores
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
     }

@@ -27,12 +27,6 @@ extension Reader {
         }
         // They are generated units, which cannot be enabled. Every boot repeats a command.
         if unit.isEnabled { (unit.isEnabled, unit.command) = (false, unit.command ?? .start) }
-        if unit.name == "flanneld.service", unit.isMasked != true {
-            warning(
-                unit.line,
-                "'flanneld.service' does nothing: there is no overlay network, so containers on "
-                    + "other machines are reached through published ports")
-        }
         if LegacyUnits.updating.contains(unit.name), unit.isMasked == true || unit.command == .stop
         {
             set("strategy", of: .update, to: ["off"], line: unit.line)

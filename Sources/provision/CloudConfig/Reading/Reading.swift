@@ -49,7 +49,8 @@ extension Reader {
         let coreos = section(top["coreos"], "coreos", keys: ["units"] + Reader.legacySections)
         let martlet = section(
             top["martlet"], "martlet",
-            keys: ["cluster", "proxy", "registries"] + ConfiguredDaemon.allCases.map(\.rawValue))
+            keys: ["cluster", "proxy", "registries", "network", "firewall"]
+                + ConfiguredDaemon.allCases.map(\.rawValue))
         var config = CloudConfig()
         config.hostName = hostName(top["hostname"])
         if let keys = top["ssh_authorized_keys"] {
@@ -63,6 +64,7 @@ extension Reader {
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
+        readNetwork(martlet, flannel: coreos["flannel"], config)
         readRegistries(martlet["registries"], units: config.units)
         readCommands(top, scripts: data.scripts, units: config.units)
         addGenerated(to: &config)

@@ -200,7 +200,6 @@ extension Reader {
     }
 
     private mutating func readFlannel(_ flannel: LegacySection) {
-        warning(flannel.line, "'flannel' has no effect: Martlet has no overlay network")
         let lines = flannel.settings.filter { !$0.key.contains("password") }.map {
             "FLANNELD_\($0.key == "interface" ? "IFACE" : $0.key.uppercased())=\($0.value)"
         }
