@@ -26,8 +26,7 @@ enum Limits {
         "/boot", "/dev", "/efi", "/etc", "/home", "/proc", "/root", "/run", "/sys", "/usr",
         "/var/lib/martlet",
     ]
-    /// How long a command on a member may print nothing, and the bytes of its messages.
-    static let remoteSilence = Instant.Span.seconds(1_800)
+    /// The bytes of what a backup on a member reports.
     static let remoteErrors = 4_096
     /// Revisions that a restored store may skip.
     static let bump: Int64 = 1 << 40

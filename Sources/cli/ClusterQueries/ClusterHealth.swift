@@ -42,7 +42,9 @@ package struct ClusterHealth {
             // Some of the units' records without the others would show problems that do not exist.
             let isUsable = !snapshot.denied.contains { RecordKind.scheduling.contains($0) }
             if isUsable { view = snapshot.view }
-            guard !snapshot.denied.isEmpty else { return }
+            // A role that is older than the container network misses nothing while that is off.
+            let hasNetwork = view.machines.values.contains(where: \.hasNetwork)
+            guard snapshot.denied.contains(where: { $0 != .network || hasNetwork }) else { return }
             gap =
                 "this user may \(isUsable ? "read only a part of" : "not read") the cluster's state; "
                 + "see 'martlet store role grant ROLE read --cluster-state'"

@@ -16,6 +16,7 @@ extension CommandContext {
         let removal = MachineRemoval(
             of: machine, view, onlyIfOffline: onlyIfOffline,
             withProvisioning: try mayRead(SystemKeys.provisioning + Array(machine.utf8), what),
+            withNetwork: try mayRead(SystemKeys.networkStatuses + Array(machine.utf8), what),
             identityKey: keepsIdentity ? nil : identity?.key)
         let revocation =
             keepsIdentity ? [] : try TrustQueries(self).revocationWrites(of: machine, identity)

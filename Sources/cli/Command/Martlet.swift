@@ -49,7 +49,7 @@ package struct Martlet: ParsableCommand {
                 ]),
             CommandGroup(
                 name: "Service discovery",
-                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self]),
+                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self, FirewallVerb.self]),
             CommandGroup(name: "Key-value store", subcommands: [StoreNoun.self, KeysNoun.self]),
             CommandGroup(
                 name: "Setup and update",

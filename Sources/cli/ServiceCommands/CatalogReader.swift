@@ -1,7 +1,9 @@
 internal import Base
 internal import Catalog
 internal import Client
+internal import ClusterQueries
 internal import CommandBase
+internal import NetworkModel
 internal import Offers
 internal import Wire
 
@@ -15,9 +17,13 @@ struct CatalogReader {
     /// With a name, the catalog may lack the other services.
     func catalog(service name: String? = nil) throws(CommandError) -> Catalog {
         var catalog = Catalog()
-        let prefix = SystemKeys.services + Array((name.map { "\($0)/" } ?? "").utf8)
+        let prefix = SystemKeys.services + Array((name.map { "\(ServiceID($0).name)/" } ?? "").utf8)
         let _: RangeResponse = try session.call("read the service catalog") { client, then in
             scan(prefix, client, then) { catalog.note($0.key, $0.value) }
+        }
+        let _: RangeResponse? = try ifPermitted("read the services' addresses", isQuiet: true) {
+            client, then in
+            scan(SystemKeys.networkPlan, client, then) { catalog.note($0.key, $0.value) }
         }
         for var imported in try formats().map(ImportedInstances.init) {
             for change in imported.replace(with: try listing(of: imported.format)?.nodes ?? []) {
@@ -25,6 +31,19 @@ struct CatalogReader {
             }
         }
         return catalog
+    }
+
+    /// The service that the user means by the name; nil if there is none.
+    func resolve(_ name: String, in catalog: Catalog) throws(CommandError) -> ServiceID? {
+        if let namespace = session.namespace, !name.contains(":"),
+            let own = catalog.resolve("\(namespace):\(name)")
+        {
+            return own
+        }
+        let all = catalog.services(named: name).map { "'\($0)'" }.joined(separator: ", ")
+        guard catalog.resolve(name) == nil, !all.isEmpty else { return catalog.resolve(name) }
+        throw .failed(
+            TerminalText.escape("several namespaces have a service '\(name)'; name one of \(all)"))
     }
 
     /// The formats that the machines import.
@@ -55,12 +74,14 @@ struct CatalogReader {
     }
 
     private func ifPermitted<Answer>(
-        _ what: String, _ begin: (Client, @escaping Client.Then<Answer>) -> Void
+        _ what: String, isQuiet: Bool = false,
+        _ begin: (Client, @escaping Client.Then<Answer>) -> Void
     ) throws(CommandError) -> Answer? {
         let client = try session.client()
         switch client.wait({ begin(client, $0) }) as Result<Answer, ClientFailure> {
         case .success(let answer): return answer
         case .failure(.refused(let error, _)) where error.code == .notPermitted:
+            guard !isQuiet else { return nil }
             session.note(
                 "no permission to \(what); registrator and SkyDNS instances may be missing")
             return nil

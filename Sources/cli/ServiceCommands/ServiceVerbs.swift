@@ -4,6 +4,7 @@ internal import Catalog
 internal import Client
 package import CommandBase
 internal import Glibc
+internal import NetworkModel
 internal import Offers
 internal import Wire
 
@@ -21,18 +22,38 @@ package struct ServiceNoun: ParsableCommand {
     package init() {}
 }
 
+/// A service as the commands show it.
+struct ListedService {
+    let name: String
+    let id: ServiceID
+    let address: IPv4Address?
+    let instances: [Instance]
+    /// Where each instance is reached.
+    let places: [String]
+
+    init(_ name: String, _ id: ServiceID, in catalog: Catalog) {
+        (self.name, self.id, address) = (name, id, catalog.plan.address(of: id))
+        instances = catalog[id].instances
+        places = instances.map { instance in
+            let endpoint = catalog.plan.endpoint(of: instance, from: instance.machine)
+            return endpoint.flatMap { $0.isContainer ? "\($0.address):\($0.port)" : nil }
+                ?? Rendering.place(instance)
+        }
+    }
+}
+
 extension CommandContext {
     /// Reads one service, and throws if it is not in the catalog.
-    fileprivate func service(_ name: String) throws(CommandError) -> Service {
+    fileprivate func service(_ name: String) throws(CommandError) -> ListedService {
         let catalog = try CatalogReader(self).catalog()
-        guard catalog.names.contains(name) else {
+        guard let id = try CatalogReader(self).resolve(name, in: catalog) else {
             let near = Suggestion.nearest(to: name, among: catalog.names)
             throw .failed(
                 TerminalText.escape(
                     "service '\(name)' not found. "
                         + (near.map { "Did you mean '\($0)'?" } ?? "Try 'martlet service list'")))
         }
-        return catalog[name]
+        return ListedService(name, id, in: catalog)
     }
 }
 
@@ -47,9 +68,11 @@ package struct ServiceListVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let catalog = try CatalogReader(session).catalog()
-        let services = catalog.names.map { ($0, catalog[$0]) }
+        let services = zip(catalog.names, catalog.services).map {
+            ListedService($0, $1, in: catalog)
+        }
         session.print(
-            .array(services.map { Rendering.json($0, $1) }), or: Rendering.plainText(services))
+            .array(services.map { Rendering.json($0) }), or: Rendering.plainText(services))
     }
 }
 
@@ -67,7 +90,7 @@ package struct ServiceShowVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let service = try session.service(name)
-        session.print(Rendering.json(name, service), or: Rendering.plainText(service))
+        session.print(Rendering.json(service), or: Rendering.plainText(service))
     }
 }
 
@@ -103,7 +126,7 @@ package struct ServiceCheckVerb: Verb {
                     "service '\(name)' has no healthy instance" + (why.map { ": \($0)" } ?? "")))
         }
         session.print(
-            Rendering.json(name, service),
+            Rendering.json(service),
             or: "\(well) of \(Formatting.count(service.instances.count, "instance")) healthy")
     }
 
@@ -382,7 +405,7 @@ extension Rendering {
         }
     }
 
-    private static func place(_ instance: Instance) -> String {
+    fileprivate static func place(_ instance: Instance) -> String {
         let address = instance.address
         return (address.contains(":") ? "[\(address)]" : address) + ":\(instance.port)"
     }
@@ -400,36 +423,42 @@ extension Rendering {
             ("weight", .integer(Int64(instance.weight))),
             ("priority", .integer(Int64(instance.priority))), ("zone", .string(instance.zone)),
             ("meta", object(instance.labels.map { ($0.name, .string($0.value)) })),
+            ("container_address", .string(instance.containerAddress)),
+            ("container_port", .integer(Int64(instance.containerPort))),
         ]
     }
 
-    static func json(_ name: String, _ service: Service) -> JSON {
+    static func json(_ service: ListedService) -> JSON {
         object([
-            ("name", .string(name)),
+            ("name", .string(service.name)),
             ("instances", .array(service.instances.map { object(fields(of: $0)) })),
+            ("namespace", .string(service.id.namespace)),
+            ("address", service.address.map { .string($0.description) } ?? .null),
         ])
     }
 
-    static func plainText(_ services: [(String, Service)]) -> String {
+    static func plainText(_ services: [ListedService]) -> String {
         guard !services.isEmpty else { return "no services found" }
         var table = Table(["SERVICE", "HEALTHY", "TOTAL", "ADDRESSES"], right: [1, 2])
-        for (name, service) in services {
+        for service in services {
             let all = service.instances
             table.addEscaped([
-                name, Formatting.count(all.count { $0.condition == .healthy }),
+                service.id.description, Formatting.count(all.count { $0.condition == .healthy }),
                 Formatting.count(all.count),
-                all.prefix(3).map(place).joined(separator: ", ") + (all.count > 3 ? ", …" : ""),
+                service.address?.description ?? service.places.prefix(3).joined(separator: ", ")
+                    + (all.count > 3 ? ", …" : ""),
             ])
         }
         return table.text
     }
 
-    static func plainText(_ service: Service) -> String {
+    static func plainText(_ service: ListedService) -> String {
         var table = Table(["MACHINE", "UNIT", "ADDRESS", "STATE", "REASON"])
-        for one in service.instances {
-            table.addEscaped([one.machine, one.unit, place(one), label(one.condition), one.reason])
+        for (one, place) in zip(service.instances, service.places) {
+            table.addEscaped([one.machine, one.unit, place, label(one.condition), one.reason])
         }
-        return table.text
+        return (service.address.map { "address: \($0)\n" } ?? "")
+            + (service.instances.isEmpty ? "no instances" : table.text)
     }
 
     static func json(_ id: String, _ instance: Instance?) -> JSON {

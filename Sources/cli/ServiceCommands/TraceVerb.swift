@@ -4,24 +4,33 @@ internal import Base
 internal import Catalog
 package import CommandBase
 internal import EventLoop
+internal import HostNetwork
+internal import NetworkModel
 internal import Wire
 
 package struct TraceVerb: Verb {
     package static let examples = [
-        Example("Find out why a service is unreachable", "martlet trace web")
+        Example("Find out why a service is unreachable", "martlet trace web"),
+        Example("Follow the name from a container", "martlet trace db --from web@1"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
             "trace", "Trace each step from a service name to a connection.",
             more: """
-                Follows the same steps as martlet-discovery: it lists the instances in the \
-                catalog, selects those that can receive traffic, picks one by the load-balancing \
-                policy, and connects to it from this machine. Exits with 0 if an instance accepts \
-                the connection, and with 1 otherwise.
+                Follows the name through DNS, the service's address, the tunnel, the firewall and \
+                up to 8 instances, and names the step that fails. It runs commands on the machines, \
+                as 'martlet machine shell' does. In a cluster with neither the container network nor \
+                the firewall, and without --from, it connects to one instance from this computer. \
+                Exits with 0 if every step succeeds, and with 1 otherwise.
                 """)
     }
 
     @Argument(help: "The name of the service.") package var name: String
+    @Option(
+        help: ArgumentHelp(
+            "The machine, or the unit whose container is the client. Default: this machine, or "
+                + "else the cluster's first.", valueName: "machine|unit"))
+    package var from: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -30,8 +39,17 @@ package struct TraceVerb: Verb {
             throw .usage("invalid service name '\(name)': it must not be empty or contain '/'")
         }
         let catalog = try CatalogReader(session).catalog(service: name)
-        var trace = Trace(name, catalog[name])
-        trace.connect(on: session.loop)
+        let origin = try TraceOrigin(from, catalog.plan, session)
+        let own = origin?.unit.map { ServiceID(name, of: $0) }
+        var id = catalog.services(named: name).first { $0 == own }
+        if id == nil { id = try CatalogReader(session).resolve(name, in: catalog) }
+        var trace = Trace(name, id, in: catalog)
+        if let origin, let id {
+            trace.follow(id, from: origin, catalog)
+            if let error = origin.error { throw error }
+        } else {
+            trace.connect(on: session.loop)
+        }
         session.print(trace.json, or: trace.plainText(session.terminal.paint))
         guard trace.isConnected else { throw CommandError(.silent, "") }
     }
@@ -49,14 +67,29 @@ private struct Trace {
     private let service: Service
     private let labelRoute: LabelRoute?
     private(set) var attempts: [Attempt] = []
+    private let exists: Bool
+    /// Nil if the connection is made from this computer.
+    private var path: (origin: String, trace: NetworkTrace)?
 
-    init(_ name: String, _ service: Service) {
-        self.name = name
-        self.service = service
-        labelRoute = LabelRoute.of(name, service.instances)
+    init(_ name: String, _ id: ServiceID?, in catalog: Catalog) {
+        (self.name, exists) = (name, id != nil)
+        service = id.map { catalog[$0] } ?? Service()
+        labelRoute = id.flatMap(catalog.route).map { LabelRoute.parse(name, $0) }
     }
 
-    var isConnected: Bool { attempts.last.map { $0.failure == nil } ?? false }
+    var isConnected: Bool {
+        path.map { $0.trace.failure == nil } ?? attempts.last.map { $0.failure == nil } ?? false
+    }
+
+    /// The commands' own time would hide that of a connection, so it is not measured.
+    mutating func follow(_ id: ServiceID, from origin: TraceOrigin, _ catalog: Catalog) {
+        let trace = NetworkTrace(
+            id, name: name, from: origin.machine, unit: origin.unit, catalog, run: origin.run)
+        path = ((origin.unit.map { "'\($0)' on " } ?? "") + "'\(origin.machine)'", trace)
+        attempts = trace.attempts.map {
+            Attempt(address: $0.address, took: .seconds(0), failure: $0.failure)
+        }
+    }
 
     private var policy: Frontend.Policy {
         if case .route(let frontend)? = labelRoute { frontend.policy } else { .roundRobin }
@@ -101,12 +134,16 @@ private struct Trace {
 
     func plainText(_ paint: (String, Terminal.Colour) -> String) -> String {
         let name = TerminalText.escape(name)
-        guard !service.instances.isEmpty else {
+        guard exists else {
             return
                 "catalog    service '\(name)' not found. Try 'martlet service list'"
         }
         let count = Formatting.count(service.instances.count, "instance")
-        var lines = ["catalog    \(count) of '\(name)'", instances]
+        var lines = ["catalog    \(count) of '\(name)'"]
+        if let path {
+            return (lines + Trace.lines(path.origin, path.trace, paint)).joined(separator: "\n")
+        }
+        lines.append(instances)
         lines.append("health     \(condition)")
         lines.append("route      \(TerminalText.escape(route))")
         lines.append("selected   \(TerminalText.escape(choice))")
@@ -118,6 +155,21 @@ private struct Trace {
             } ?? "connect    " + paint("\(address) connected in \(time) ms", .green)
         }
         return lines.joined(separator: "\n")
+    }
+
+    private static func lines(
+        _ origin: String, _ trace: NetworkTrace, _ paint: (String, Terminal.Colour) -> String
+    ) -> [String] {
+        let steps = trace.steps.map { step in
+            let label =
+                step.kind.rawValue + String(repeating: " ", count: 11 - step.kind.rawValue.count)
+            let text = TerminalText.escape(step.text)
+            return label + (step.isPassed ? text : paint("failed: \(text)", .red))
+        }
+        let result = trace.failure.map { paint("fails at the step '\($0.kind)'", .red) }
+        return ["from       \(TerminalText.escape(origin))"] + steps + [
+            "result     " + (result ?? paint("reachable", .green))
+        ]
     }
 
     private var instances: String {
@@ -174,6 +226,15 @@ private struct Trace {
                     })
             ),
             ("connected", .bool(isConnected)),
+            ("steps", .array((path?.trace.steps ?? []).map(Trace.json))),
+            ("failed_step", path?.trace.failure.map { .string($0.kind.rawValue) } ?? .null),
+        ])
+    }
+
+    private static func json(_ step: NetworkTrace.Step) -> JSON {
+        Rendering.object([
+            ("step", .string(step.kind.rawValue)), ("passed", .bool(step.isPassed)),
+            ("detail", .string(step.text)),
         ])
     }
 

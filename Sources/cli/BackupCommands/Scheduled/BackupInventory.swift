@@ -22,7 +22,7 @@ struct BackupInventory {
 
     /// The members' backups are those that their last runs have recorded.
     init(_ session: CommandContext) throws(CommandError) {
-        let members = try MemberShell.all(session)
+        let members = try MachineShell.members(session)
         let statuses = try session.read(ClusterReader([.health], in: nil), "read the backups")
             .view.backups
         series = try BackupSchedule.series(session)
@@ -42,7 +42,7 @@ struct BackupInventory {
     }
 
     /// A directory is read on the members, which may or may not share it.
-    private mutating func addTarget(_ members: [MemberShell], _ session: CommandContext)
+    private mutating func addTarget(_ members: [MachineShell], _ session: CommandContext)
         throws(CommandError)
     {
         guard let location = try BackupTarget.read(session)?.location else { return }

@@ -58,7 +58,7 @@ package struct BackupTargetSetVerb: Verb {
         let target = try target(session)
         let directory = try ClusterDirectory.find(clusterDir, session)
         try directory?.checkIsOfCluster(session)
-        let members = try MemberShell.all(session)
+        let members = try MachineShell.members(session)
         if case .directory(let path) = target.location, !members.isEmpty {
             for member in members { _ = try member.runBackup(["--check-target", path]) }
         } else {
@@ -116,7 +116,7 @@ package struct BackupTargetSetVerb: Verb {
     }
 
     /// Returns false if no member could be asked.
-    private func sendFirstBackup(_ members: [MemberShell], _ session: CommandContext)
+    private func sendFirstBackup(_ members: [MachineShell], _ session: CommandContext)
         throws(CommandError) -> Bool
     {
         var (isSent, failures) = (false, [String]())
@@ -167,7 +167,7 @@ package struct BackupTargetRemoveVerb: Verb {
                 DeleteRangeRequest(key: SystemKeys.backupTarget), session.retryPolicy, then: $1)
         }
         // This ends their problems with the target now, and not at the timer's next run.
-        for member in answer.deleted > 0 ? (try? MemberShell.all(session)) ?? [] : [] {
+        for member in answer.deleted > 0 ? (try? MachineShell.members(session)) ?? [] : [] {
             _ = try? member.runBackup([])
         }
         session.print(

@@ -101,7 +101,9 @@ package struct BackupCreateVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let members = try MemberShell.all(session).filter { machine ?? $0.machine == $0.machine }
+        let members = try MachineShell.members(session).filter {
+            machine ?? $0.machine == $0.machine
+        }
         for member in members {
             guard let result = try member.runBackup(["--now"]) else { continue }
             return session.print(

@@ -4,69 +4,20 @@ internal import ClusterModel
 internal import ClusterOperations
 internal import ClusterQueries
 internal import CommandBase
-internal import EventLoop
 internal import ObjectStorage
-internal import Tickets
-internal import UserOperations
 internal import Wire
 
-/// Runs commands on a member's machine, as `martlet machine shell` does.
-struct MemberShell {
-    struct Exit {
-        let code: UInt32
-        /// Its standard error as one line, without the program's name.
-        let message: String
-    }
-
-    let machine: String
-    private let view: ClusterView
-    private let session: CommandContext
-
+/// What backups do on a member's machine.
+extension MachineShell {
     /// The members whose machines are online, by name.
-    static func all(_ session: CommandContext) throws(CommandError) -> [MemberShell] {
+    static func members(_ session: CommandContext) throws(CommandError) -> [MachineShell] {
         let view = try session.read(ClusterReader([.machines], in: nil), "read the machines").view
         let answer: MemberListResponse = try session.call("list the members") {
             $0.members(session.retryPolicy, then: $1)
         }
         return answer.members.map { view.machines.machine(ofMember: $0.name, at: $0.peerAddress) }
             .filter { view.machines[$0] != nil }.sorted()
-            .map { MemberShell(machine: $0, view: view, session: session) }
-    }
-
-    /// `receive` gets the standard output, and returns false to end the command.
-    func run(_ arguments: [String], receive: ([UInt8]) -> Bool) throws(CommandError) -> Exit {
-        let address = try CommandError.mapping(view.agentAddress(of: machine))
-        var (output, errors) = ([UInt8](), [UInt8]())
-        var outcome: Result<UInt32, ClientFailure>?
-        let call = TicketedCall(
-            try session.client(), to: address, .shell, on: machine,
-            CallTicket(arguments: arguments),
-            onOutput: { part in
-                output += part.output
-                errors += part.errors.prefix(Limits.remoteErrors - errors.count)
-            }, then: { outcome = $0 })
-        defer { call.cancel() }
-        let silence = session.globalOptions.timeout?.span ?? Limits.remoteSilence
-        while outcome == nil || !output.isEmpty {
-            guard session.loop.run(for: silence, until: { outcome != nil || !output.isEmpty })
-            else {
-                throw .failed("'\(machine)' has not finished in time. Try a longer --timeout")
-            }
-            guard receive(exchange(&output, with: [])) else {
-                throw .failed("the transfer was stopped")
-            }
-        }
-        switch outcome! {
-        case .success(let code): return Exit(code: code, message: Self.line(errors))
-        case .failure(let failure):
-            throw CommandError(
-                .agent("run a command on '\(machine)'", on: machine, address, failure), session)
-        }
-    }
-
-    private static func line(_ errors: [UInt8]) -> String {
-        String(decoding: errors, as: UTF8.self).split(separator: "\n")
-            .map { String($0.trimmingPrefix("martlet: ")).printable }.joined(separator: "; ")
+            .map { MachineShell($0, view, session) }
     }
 
     /// Returns what `martlet backup run --json` prints there, or nil if the member's release has no
@@ -91,7 +42,7 @@ struct MemberShell {
 /// A directory on a member.
 private struct RemoteDirectory: ObjectSource {
     let path: String
-    let shell: MemberShell
+    let shell: MachineShell
 
     func list(prefix: String) throws(StorageFailure) -> [StoredObject] {
         var output: [UInt8] = []
@@ -112,7 +63,7 @@ private struct RemoteDirectory: ObjectSource {
     }
 
     private func run(_ arguments: [String], receive: ([UInt8]) -> Bool) throws(StorageFailure) {
-        let exit: MemberShell.Exit
+        let exit: MachineShell.Exit
         do throws(CommandError) { exit = try shell.run(arguments, receive: receive) } catch {
             throw StorageFailure(error.message)
         }

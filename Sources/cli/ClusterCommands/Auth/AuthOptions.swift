@@ -104,9 +104,9 @@ package struct PermissionOptions: ParsableArguments {
         else { throw .usage("--cluster-state takes only 'read' or 'readwrite'") }
         let shared =
             Timeline.clusterState + [SystemKeys.reboots, SystemKeys.volumes]
-            + (mode == .read ? [] : [SystemKeys.tickets])
+            + (mode == .read ? [] : [SystemKeys.tickets, SystemKeys.networkStatuses])
         let schedulers =
-            ([.assignments, .nodes, .health] + RecordKind.progress).map(\.prefix)
+            ([.assignments, .nodes, .health, .network] + RecordKind.progress).map(\.prefix)
         return shared.map { Permission(prefix: $0, mode == .read ? .read : .readWrite) }
             + schedulers.map { Permission(prefix: $0, .read) } + [
                 Permission(space: .cluster, right: .inspect)

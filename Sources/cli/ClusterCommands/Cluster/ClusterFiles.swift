@@ -66,7 +66,8 @@ struct ClusterFiles {
         if !sshKeys.isEmpty {
             lines += ["ssh_authorized_keys:"] + sshKeys.map { "  - \(quoted($0))" }
         }
-        lines += ["martlet:", "  cluster:", "    role: \(role.rawValue)", "    members:"]
+        lines += ["martlet:", "  network: true", "  firewall: true"]
+        lines += ["  cluster:", "    role: \(role.rawValue)", "    members:"]
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")
         if role == .member {

@@ -6,10 +6,12 @@ internal import UnitFiles
 
 package struct RunVerb: Verb {
     package static let examples = [
-        Example("Run three web servers", "martlet run nginx:1.27 --name web --port 80 --count 3"),
         Example(
-            "Let several instances share a machine, behind one address",
-            "martlet run nginx:1.27 --name web --port auto:80 --route 127.1.0.1:80 --count 6"),
+            "Run three web servers",
+            "martlet run nginx:1.27 --name web --port 80 --public 80 --count 3"),
+        Example(
+            "Let several instances share a machine, under the name 'web'",
+            "martlet run nginx:1.27 --name web --port auto:80 --count 6"),
         Example("Save the file to edit it", "martlet run redis --dry-run > redis@.container"),
     ]
     package static var configuration: CommandConfiguration {
@@ -33,6 +35,12 @@ package struct RunVerb: Verb {
                 + "Only with 'auto' can instances share a machine. May be repeated.",
             valueName: "port"))
     package var port: [String] = []
+    @Option(
+        name: .customLong("public"),
+        help: ArgumentHelp(
+            "Open this port of the machine in the firewall, such as '80' or '53/udp'. May be "
+                + "repeated.", valueName: "port"))
+    package var publicPorts: [String] = []
     @Option(help: "The number of instances.") package var count = 1
     @Option(help: ArgumentHelp("Set a variable. May be repeated.", valueName: "name=value"))
     package var env: [String] = []
@@ -91,7 +99,8 @@ package struct RunVerb: Verb {
     }
 
     private func text(_ stem: String) throws(CommandError) -> String {
-        let plain = [image] + volume + secret + [memory, check, route].compactMap { $0 }
+        let plain =
+            [image] + volume + secret + publicPorts + [memory, check, route].compactMap { $0 }
         if let bad = plain.first(where: {
             $0.unicodeScalars.contains { $0.value < 0x20 || "\\$".unicodeScalars.contains($0) }
         }) {
@@ -120,6 +129,7 @@ package struct RunVerb: Verb {
         }
         lines += ["", "[X-Martlet]", "Count=\(count)"] + secret.map { "Secret=\($0)" }
         if let memory { lines.append("Memory=\(memory)") }
+        lines += publicPorts.map { "Public=\(literal($0))" }
         if ephemeral { lines.append("Ephemeral=yes") }
         if sticky { lines.append("Sticky=yes") }
         return lines.map { $0 + "\n" }.joined()

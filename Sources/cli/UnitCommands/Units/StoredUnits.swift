@@ -36,10 +36,12 @@ extension CommandContext {
         throw CommandError(.notStored(name, try clusterSnapshot(of: try scope(of: [name]))))
     }
 
-    func warnOfPortConflicts(in changes: [UnitChange], stored: () -> [String: StoredUnitSpec]) {
-        for conflict in UnitChange.portConflicts(in: changes, stored: stored) {
-            note("warning: \(conflict)")
-        }
+    func checkPorts(in changes: [UnitChange], stored: () -> [String: StoredUnitSpec])
+        throws(CommandError)
+    {
+        let (warnings, refusal) = UnitChange.portConflicts(in: changes, stored: stored)
+        if let refusal { throw .failed(refusal) }
+        for warning in warnings { note("warning: \(warning)") }
     }
 
     /// Modifies existing units, all or none. `edit` is given each unit's stored spec.

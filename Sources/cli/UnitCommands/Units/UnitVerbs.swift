@@ -154,9 +154,9 @@ extension CommandContext {
                 own = own.map { $0.restartingIfExited(in: view) }
             }
             changes = own + inherited
+            try checkPorts(in: changes) { (try? storedUnits()) ?? [:] }
             return own.map(\.write)
         }
-        warnOfPortConflicts(in: changes) { (try? storedUnits()) ?? [:] }
         guard target == .inactive || options.noBlock else {
             return try waitForArrival(
                 changes.map { UnitGoal($0, target == .loaded ? .loaded : .started) })
