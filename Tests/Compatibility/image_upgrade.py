@@ -20,7 +20,7 @@ IN_PLACE = ("--drain-timeout", "1s", "--soak", "10s")
 
 def setup():
     cluster(3, workers=1, settings=application.SETTINGS, cli=Path(os.environ["MARTLET_RELEASED"]) / "martlet")
-    units = Path(shutil.copytree(application.SOURCE / "units", FOLDER / "units"))
+    units = Path(shutil.copytree(application.SOURCE / "routed-units", FOLDER / "units"))
     cache = units / "cache.container"
     # The released scheduler does not know this option.
     cache.write_text(cache.read_text().replace("Ephemeral=yes\n", ""))

@@ -176,8 +176,8 @@ def broken_route():
     """A web instance cannot reach the database's port, which still passes the checks of its own machine."""
     home = machine_of("db.service")
     caller = next(name for name in (machine_of(f"web@{number}.service") for number in (1, 2, 3)) if name != home)
-    rule = f"tcp dport {query('service', 'show', 'db')['instances'][0]['port']} reject with tcp reset"
-    block = f"nft 'table inet fault {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}'"
+    rule = "tcp dport 5432 reject with tcp reset"
+    block = f"nft 'table inet fault {{ chain forward {{ type filter hook forward priority 0; {rule}; }}; }}'"
     return [shell_fault("route/db", f"fail on '{caller}'", caller, block, "nft delete table inet fault")]
 
 
