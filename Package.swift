@@ -163,7 +163,7 @@ let package = Package(
             "host/DaemonMain",
             [
                 "Daemon", "Client", "Roff", "Prometheus", "HTTP", "EventLoop", "TLS", "Wire",
-                "Base", argumentParser,
+                "RPC", "Base", argumentParser,
             ]),
         // cluster
         library("cluster/ClusterModel", ["Volumes", "UnitFiles", "Wire", "Base"]),

@@ -4,6 +4,7 @@ package import Client
 package import Daemon
 package import EventLoop
 internal import Glibc
+package import RPC
 package import TLS
 
 /// What the scaffold gives a daemon: its event loop, its log, systemd's notifications and the store.
@@ -52,9 +53,13 @@ package final class DaemonContext {
 
     /// The daemon's store client, which follows the members when they move. From now on the daemon is
     /// healthy only while the store answers. The client is closed after `Service.stop`.
-    package func connect(_ settings: StoreSettings, keyring: Keyring?) -> Client {
+    package func connect(
+        _ settings: StoreSettings, keyring: Keyring?, transport: (any Transport)? = nil
+    ) -> Client {
         precondition(client == nil, "a daemon connects once")
-        let client = Client(on: loop, settings.endpoints, software: software, keyring: keyring)
+        let client = Client(
+            on: loop, settings.endpoints, software: software, keyring: keyring, transport: transport
+        )
         self.client = client
         endpointSync = client.syncEndpoints { [log] in log.warning($0) }
         endpointSync?.onFailoverAvailable = { [log] in

@@ -13,7 +13,7 @@
 /// - An unhealthy daemon gives the reason in `/health` and in `systemctl status`.
 ///
 /// Imports: `Daemon`, `Client`, `Roff`, `Prometheus`, `HTTP`, `EventLoop`, `TLS`, `Wire`,
-/// `Base`, the argument parser. Never: a subsystem.
+/// `RPC`, `Base`, the argument parser. Never: a subsystem.
 package import ArgumentParser
 internal import Base
 internal import Daemon
