@@ -195,6 +195,7 @@ let package = Package(
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
                 "UnitFiles", "Wire", "Base",
             ]),
+        library("cluster/Tunnels", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library(
             "cluster/UserOperations",
@@ -280,7 +281,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
-                "Diagnostics",
+                "Diagnostics", "Tunnels",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -315,7 +316,7 @@ let package = Package(
                 "RolloutEngine", "Records", "UpdateOperations", "UserOperations", "ClusterModel",
                 "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
                 "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client",
-                "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
+                "Tunnels", "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
         library("provision/CloudConfig", ["CZlib", "YAML", "Base"]),
@@ -343,7 +344,8 @@ let package = Package(
         library(
             "cli/CommandBase",
             [
-                "Daemon", "Client", "EventLoop", "TLS", "Wire", "Base", argumentParser,
+                "Tunnels", "RPC", "Daemon", "Client", "EventLoop", "TLS", "Wire", "Base",
+                argumentParser,
             ]),
         library(
             "cli/ClusterQueries",
@@ -482,6 +484,7 @@ let package = Package(
             "PlansTests",
             ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("ProblemsTests", ["Problems", "ClusterModel", "Prometheus", "Wire", "Base"]),
+        tests("TunnelsTests", ["Tunnels", "EventLoop", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),

@@ -55,6 +55,13 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
 @Suite struct RecoveryPlanTests {
     private let healthy = (1...3).map { member($0, leader: 1) }
 
+    @Test func aMemberBehindNATCountsOnce() {
+        let outside = Machine(address: "203.0.113.1", answer: member(1).answer)
+        #expect(RecoverySurvey([outside, member(1), member(2), lost(3)]).aliases == ["10.0.0.1"])
+        #expect(RecoverySurvey([outside, lost(1), lost(2)]).aliases == ["10.0.0.1"])
+        #expect(RecoverySurvey([member(1), machine(2), machine(3), lost(4)]).aliases.isEmpty)
+    }
+
     @Test func theLaterTermWinsOverTheLongerLog() throws {
         let survivors = [member(4, size: 5, log: (2, 900)), member(5, size: 5, log: (3, 120))]
         let chosen = try plan([lost(1), machine(2), lost(3)] + survivors)

@@ -159,6 +159,20 @@ struct SessionTests {
         #expect(talk.receivedByCallee.isEmpty && talk.receivedByCaller.isEmpty)
     }
 
+    @Test func onlyAMemberMayLackTheDialledAddress() throws {
+        func opens(_ key: CertifiedKey, at host: String) throws -> Bool {
+            let talk = SessionPair(
+                try client(), try town.context(key), expecting: .hostOrMember(host))
+            talk.transfer()
+            return talk.isOpen
+        }
+        let member = town.certifiedKey(.member("m1", addresses: ["10.0.0.1"]))
+        let worker = town.certifiedKey(.server("worker:w1", addresses: ["10.0.0.4"]))
+        #expect(try opens(member, at: "203.0.113.1"))
+        #expect(try opens(worker, at: "10.0.0.4"))
+        #expect(try !opens(worker, at: "203.0.113.1"))
+    }
+
     @Test func membersAskForNamesAndNotForAddresses() throws {
         let m1 = try town.context(town.certifiedKey(.member("m1", addresses: ["10.0.0.1"])))
         let m2 = try town.context(town.certifiedKey(.member("ø, 2", addresses: ["10.0.0.2"])))

@@ -10,8 +10,10 @@ package import Wire
 package struct JoinPortClient {
     private let session: CommandContext
     private let keyring: Keyring?
+    private let transport: any Transport
 
-    package init(_ session: CommandContext, _ keyring: Keyring?) {
+    package init(_ session: CommandContext, _ keyring: Keyring?) throws(CommandError) {
+        transport = ClusterAccess(try session.hosts(), try session.keyring()).transport
         (self.session, self.keyring) = (session, keyring)
     }
 
@@ -37,7 +39,8 @@ package struct JoinPortClient {
             let channel = Channel(
                 on: session.loop, to: .host(host, port: Join.port),
                 Settings(software: "martlet/\(Program.version)"),
-                generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: keyring)
+                generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: keyring,
+                transport: transport)
             channel.call(method, timeout: timeout) {
                 request.encode(into: &$0)
             } then: { failure, body in

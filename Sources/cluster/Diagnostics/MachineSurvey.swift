@@ -37,6 +37,12 @@ package final class MachineSurvey {
         askMore()
     }
 
+    /// The members' addresses. Behind NAT the configured ones lead to the same machines, so they
+    /// count only if the store has listed fewer.
+    package static func stores(listed: [String], configured: [Address]) -> [String] {
+        listed.count < configured.count ? listed + configured.map(\.description) : listed
+    }
+
     /// The machines with an address, and the hosts of `stores` that are not among them.
     package static func targets(
         machines: [(name: String, address: String?)], stores: [String]

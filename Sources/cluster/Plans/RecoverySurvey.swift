@@ -37,6 +37,16 @@ package struct RecoverySurvey: Equatable, Sendable {
             ["\(address):", "[\(address)]:"].contains(where: endpoint.hasPrefix)
         }
 
+        /// Whether `other` is this machine at another address.
+        fileprivate func isAlso(_ other: Machine) -> Bool {
+            guard let status else { return false }
+            let id = store?.header?.memberID
+            guard other.status == nil else {
+                return other.name == name && other.store?.header?.memberID == id
+            }
+            return status.members.contains { $0.id == id && other.isAt($0.peerAddress) }
+        }
+
         /// Its state in words.
         package var summary: String {
             switch answer {
@@ -94,6 +104,15 @@ package struct RecoverySurvey: Equatable, Sendable {
     package var machines: [Machine]
 
     package init(_ machines: [Machine]) { self.machines = machines }
+
+    /// The addresses of machines that have responded at an earlier one, as they do behind NAT.
+    /// A survivor that was counted twice could pass for a majority.
+    package var aliases: [String] {
+        machines.indices.filter { index in
+            machines[..<index].contains { $0.isAlso(machines[index]) }
+        }
+        .map { machines[$0].address }
+    }
 
     /// Whether no machine has told its status.
     package var isSilent: Bool { machines.allSatisfy { $0.status == nil } }

@@ -9,7 +9,7 @@ import SchedulerConfig
 /// `SchedulerService` starts these parts:
 /// - Agent/: `AgentShell` runs the units that are assigned to this machine.
 /// - Leader/: `DispatcherShell` campaigns and, while it leads, writes the assignments.
-/// - Exec/: `MachineServer` serves logs, exec sessions and the machine's status.
+/// - Exec/: `MachineServer` serves logs, exec sessions, tunnels and the machine's status.
 /// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
 /// The two shells perform the effects of the cores in `Scheduling`. The same binary also runs as the

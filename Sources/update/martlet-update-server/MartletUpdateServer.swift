@@ -5,6 +5,7 @@ import DaemonMain
 import EventLoop
 import Roff
 import TLS
+import Tunnels
 
 /// martlet-update-server: answers Omaha clients, and serves the dashboard. `OmahaServer` and `Dashboard`
 /// make the decisions.
@@ -75,7 +76,8 @@ struct MartletUpdateServer: DaemonCommand {
         let address = listen == "none" ? nil : try Address(flag: listen, defaultPort: Limits.port)
         let settings = try store.settings()
         let keyring = try context.keyring(settings)
-        let client = context.connect(settings, keyring: keyring)
+        let client = context.connect(
+            settings, keyring: keyring, transport: transport(context, settings, keyring))
         let mirror = StoreMirror(client, context.log)
         let service = OmahaService(
             mirror, PackageFiles(folder: packages, on: context.loop), capacity: maxMachines,
@@ -93,6 +95,13 @@ struct MartletUpdateServer: DaemonCommand {
         }
         context.ready("serving " + served.joined(separator: " and "))
         return service
+    }
+
+    /// `martlet dashboard` runs this program on a workstation, with the user's certificate.
+    private func transport(
+        _ context: DaemonContext, _ settings: StoreSettings, _ keyring: Keyring?
+    ) -> RelayTransport? {
+        RelayTransport(endpoints: settings.endpoints, keyring: keyring, software: context.software)
     }
 
     private func startDashboard(
@@ -116,7 +125,7 @@ struct MartletUpdateServer: DaemonCommand {
         let connect = {
             Client(
                 on: context.loop, client.addresses, software: context.software, keyring: keyring,
-                credentials: $0)
+                credentials: $0, transport: transport(context, settings, keyring))
         }
         server.api = DashboardAPI(
             DashboardMirror(client, mirror), Sessions(client, connect: connect),

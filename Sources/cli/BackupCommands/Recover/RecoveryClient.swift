@@ -13,6 +13,8 @@ final class RecoveryClient {
     private let session: CommandContext
     private let ports: JoinPortClient
     private var hosts: [String]
+    /// These are second addresses of machines in `hosts`, and are not asked again.
+    private var aliases: [String] = []
 
     init(_ session: CommandContext) throws(CommandError) {
         self.session = session
@@ -23,7 +25,7 @@ final class RecoveryClient {
                 "a recovery needs the members' addresses and the certificate of 'root'. Name the "
                     + "directory from 'martlet cluster init'")
         }
-        ports = JoinPortClient(session, keyring)
+        ports = try JoinPortClient(session, keyring)
     }
 
     /// Blank members refuse the certificate of 'root' until they have the CA of an unfinished rotation.
@@ -33,7 +35,7 @@ final class RecoveryClient {
             let anonymous = try? TLSContext(
                 certifiedKey: nil, authorities: authorities.trusted.map(\.certificate))
         else { return }
-        let failures = JoinPortClient(session, Keyring(anonymous))
+        let failures = try JoinPortClient(session, Keyring(anonymous))
             .send(request, to: hosts, Limits.survey)
         for (host, failure) in zip(hosts, failures) {
             let what = "\(host) the CA of the unfinished rotation"
@@ -51,8 +53,11 @@ final class RecoveryClient {
             for (host, outcome) in zip(asked, outcomes) {
                 machines.append(.init(address: host, answer: try answer(outcome, from: host)))
             }
+            aliases += RecoverySurvey(machines).aliases
+            machines.removeAll { aliases.contains($0.address) }
             let known = machines.flatMap { $0.status?.members ?? [] }.map(\.peerAddress)
             hosts = (hosts + known.compactMap(Join.host)).withoutRepeats
+                .filter { !aliases.contains($0) }
         }
         return RecoverySurvey(machines)
     }

@@ -100,8 +100,8 @@ package struct SupportBundleVerb: Verb {
         for machine in records.machines where machine.address == nil {
             bundle.omit("machine '\(machine.name)'", because: "its address is not known")
         }
-        let stores =
-            health.store.members.flatMap(\.clientAddresses) + client.addresses.map(\.description)
+        let stores = MachineSurvey.stores(
+            listed: health.store.members.flatMap(\.clientAddresses), configured: client.addresses)
         return (bundle, MachineSurvey.targets(machines: records.machines, stores: stores))
     }
 

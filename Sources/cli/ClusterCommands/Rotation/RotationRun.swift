@@ -198,7 +198,7 @@ final class RotationRun {
     }
 
     private func send(_ key: PrivateKey, to member: String, at host: String) throws(CommandError) {
-        let failures = JoinPortClient(session, try session.keyring())
+        let failures = try JoinPortClient(session, session.keyring())
             .send(JoinNewCaRequest(key: key.pem), to: [host], Limits.rotationDelay)
         if let failure = failures[0] {
             say("cannot give '\(member)' the new CA's key: \(failure.message); retrying")

@@ -40,11 +40,9 @@ package final class CommandContext {
 
     package func client() throws(CommandError) -> Client {
         if let client = cachedClient { return client }
-        let (hosts, keyring) = (try hosts(), try keyring())
+        let access = ClusterAccess(try hosts(), try keyring())
         usedCredentials = try credentials()
-        let client = Client(
-            on: loop, hosts, software: "martlet/\(Program.version)",
-            keyring: keyring, credentials: usedCredentials)
+        let client = access.client(on: loop, as: usedCredentials)
         cachedClient = client
         return client
     }
@@ -102,9 +100,7 @@ package final class CommandContext {
         throws(CommandError) -> Client
     {
         let hosts = try CommandContext.hosts(list, from: flag)
-        return Client(
-            on: loop, hosts, software: "martlet/\(Program.version)",
-            keyring: try keyring(), credentials: credentials)
+        return ClusterAccess(hosts, try keyring()).client(on: loop, as: credentials)
     }
 
     package func close() { cachedClient?.close() }

@@ -2,15 +2,17 @@ import Base
 import EventLoop
 import RPC
 import Tickets
+import Tunnels
 import Wire
 
-/// One log stream, exec session or shell; see proto/machine.proto. Output is sent as far as the
-/// client's flow-control credit allows, and input is acknowledged as the command consumes it.
+/// One log stream, exec session, shell or tunnel; see proto/machine.proto. Output is sent as far as
+/// the client's flow-control credit allows, and input is acknowledged as the command consumes it.
 final class ExecSession {
     enum OutputKind { case output, errors }
 
     let connection: Connection
     let number: UInt32
+    let method: Wire.Method
     /// Describes the session in the log: "exec in 'web.service'".
     let summary: String
     private let loop: Loop
@@ -27,9 +29,13 @@ final class ExecSession {
     var onSignal: (Int32) -> Void = { _ in }
     var onClose: () -> Void = {}
 
-    init(_ connection: Connection, _ number: UInt32, _ what: String, on loop: Loop) {
+    init(
+        _ connection: Connection, _ number: UInt32, _ method: Wire.Method, _ what: String,
+        on loop: Loop
+    ) {
         self.connection = connection
         self.number = number
+        self.method = method
         self.summary = what
         self.loop = loop
         timer = Timer(on: loop) { [weak self] _ in self?.expire() }
@@ -39,7 +45,7 @@ final class ExecSession {
 
     /// Notifies the client that the command has started.
     func sendStarted() {
-        connection.send(.stream, stream: number, method: .machineCall) { _ in }
+        connection.send(.stream, stream: number, method: method) { _ in }
     }
 
     func attach(_ terminal: Pseudoterminal, _ window: Window?) {
@@ -53,6 +59,17 @@ final class ExecSession {
     func attach(input: EventLoop.Stream) {
         self.input = input
         input.onEnd = { [weak self] _ in self?.endInput() }
+    }
+
+    /// Relays in both directions, until the socket's peer closes it.
+    func attach(socket: EventLoop.Stream) {
+        input = socket
+        sendStarted()
+        forward(to: socket, .output)
+        socket.onEnd = { [weak self, unowned socket] _ in
+            self?.outputEnded(socket)
+            self?.ended(0)
+        }
     }
 
     func forward(to stream: EventLoop.Stream, _ kind: OutputKind) {
@@ -79,7 +96,7 @@ final class ExecSession {
                 kind == .output ? MachineOutput(output: part) : MachineOutput(errors: part)
             guard
                 connection.send(
-                    .stream, stream: number, method: .machineCall, { output.encode(into: &$0) })
+                    .stream, stream: number, method: method, { output.encode(into: &$0) })
             else { return bytes.count }
             used += count
         }
@@ -106,6 +123,9 @@ final class ExecSession {
         if request.end { endInput() }
         guard let input, input.buffered > Tickets.Limits.input / 2 else { return answer(number) }
         waiting.append(number)
+        if method == .machineTunnel, input.buffered > Tunnels::Limits.backlog {
+            return fail(.overloaded, "too much input; wait until it is acknowledged")
+        }
         input.whenBuffered(atMost: Tickets.Limits.input / 2) { [weak self] in self?.answerAll() }
     }
 
@@ -151,7 +171,7 @@ final class ExecSession {
     private func finishIfDone() {
         guard let code, outputs.isEmpty, !isClosed else { return }
         close()
-        connection.send(.response, stream: number, method: .machineCall) {
+        connection.send(.response, stream: number, method: method) {
             MachineCallResponse(code: code).encode(into: &$0)
         }
     }
@@ -159,7 +179,7 @@ final class ExecSession {
     func fail(_ code: ErrorCode, _ why: String) {
         guard !isClosed else { return }
         hangUp()
-        connection.fail(number, .machineCall, WireError(code: code, message: why))
+        connection.fail(number, method, WireError(code: code, message: why))
     }
 
     /// Ends the session without a response, and kills the command if it is still running.

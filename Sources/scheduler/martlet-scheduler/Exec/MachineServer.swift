@@ -11,7 +11,7 @@ import UnitFiles
 import Wire
 
 /// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, the
-/// machine's status for any client, and its diagnostics for `root`.
+/// machine's status for any client, tunnels for users, and its diagnostics for `root`.
 final class MachineServer {
     /// The cluster has refused this machine. It then gives no name, so that its units are rescheduled.
     var isRefused = false
@@ -21,6 +21,7 @@ final class MachineServer {
     private let server: Server
     private let prober: ReachabilityProber
     private let diagnostics: DiagnosticsHandler
+    private let tunnels: TunnelHandler
     private var sessions: [ExecSession] = []
     private var runner: ExecRunner
 
@@ -34,6 +35,7 @@ final class MachineServer {
             on: client.loop, Settings(software: "martlet-scheduler/\(Options.version)"))
         prober = ReachabilityProber(client)
         diagnostics = DiagnosticsHandler(options, log, on: client.loop)
+        tunnels = TunnelHandler(client, keyring, log)
         runner = ExecRunner(client.loop, options, log)
         server.security = keyring.map { Security($0, expecting: .user) }
         server.onConnection = { [weak self] in self?.accept($0) }
@@ -84,6 +86,17 @@ final class MachineServer {
         sessions.filter { $0.connection === connection }
     }
 
+    private func addSession(
+        _ connection: Connection, _ number: UInt32, _ method: Wire.Method, _ summary: String
+    ) -> ExecSession {
+        let session = ExecSession(connection, number, method, summary, on: client.loop)
+        sessions.append(session)
+        session.onClose = { [weak self, unowned session] in
+            self?.sessions.removeAll { $0 === session }
+        }
+        return session
+    }
+
     private func findSession(_ connection: Connection, _ number: UInt32) -> ExecSession? {
         sessions.first { $0.connection === connection && $0.number == number }
     }
@@ -105,6 +118,11 @@ final class MachineServer {
             case .machineDiagnostics:
                 diagnostics.handle(
                     try MachineDiagnosticsRequest(decoding: body), connection, number)
+            case .machineTunnel:
+                let request = try MachineTunnelRequest(decoding: body)
+                let session = addSession(connection, number, .machineTunnel, "tunnel")
+                tunnels.open(
+                    request, session, count: sessions.count { $0.method == session.method })
             case .machineInput:
                 let input = try MachineInputRequest(decoding: body)
                 if let session = findSession(connection, input.call) {
@@ -155,17 +173,13 @@ final class MachineServer {
                 connection, number, .invalidArgument,
                 "the ticket is not valid for machine '\(options.machine)'")
         }
-        guard sessions.count < Tickets.Limits.calls else {
+        guard sessions.count(where: { $0.method == .machineCall }) < Tickets.Limits.calls else {
             return rejectSession(
                 connection, number, .overloaded,
                 "too many log and exec sessions on '\(options.machine)' (limit: "
                     + "\(Tickets.Limits.calls))")
         }
-        let session = ExecSession(connection, number, ticket.summary, on: client.loop)
-        sessions.append(session)
-        session.onClose = { [weak self, unowned session] in
-            self?.sessions.removeAll { $0 === session }
-        }
+        let session = addSession(connection, number, .machineCall, ticket.summary)
         client.rangeOnRequest(RangeRequest(key: request.key)) { [weak self] outcome in
             guard let self, !session.isClosed else { return }
             switch outcome {
@@ -275,7 +289,7 @@ extension Ticket {
 }
 
 extension Connection {
-    fileprivate var caller: String {
+    var caller: String {
         switch peer {
         case .certificate(let name): "'\(name)' at \(peerName)"
         case .unix(let user): "user \(user)"
