@@ -44,6 +44,16 @@ private struct Machine {
     private var machine = Machine()
     private let id = "web/m1/web.service/80"
 
+    @Test mutating func servicesFollowTheMachinesAddress() {
+        machine.unit("web.service", "[X-Service]\nName=web\nPort=80\n")
+        machine.unit("db.service", "[X-Service]\nName=db\nPort=81\nAddress=10.0.0.9\n")
+        machine.look()
+        machine.offers.move(to: "10.0.0.2", wall: machine.now)
+        machine.turn()
+        #expect(machine.board[id]?.address == "10.0.0.2" && machine.condition(id) == .healthy)
+        #expect(machine.board["db/m1/db.service/81"]?.address == "10.0.0.9")
+    }
+
     @Test func aDaemonKnowsItsOwnLeases() {
         let (one, other) = (LeaseOwner("m1 10.0.0.1"), LeaseOwner("m1 10.0.0.2"))
         for generator in [0, 1, UInt64.max] {

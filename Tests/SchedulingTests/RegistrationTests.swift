@@ -11,6 +11,14 @@ import Wire
         )
     }
 
+    @Test func aNewAddressIsPublished() {
+        var harness = AgentHarness()
+        var record = AgentHarness.record
+        (record.address, record.listen) = ("10.0.0.7", "10.0.0.7:2385")
+        harness.send(.moved(address: record.address, listen: record.listen))
+        #expect(harness.published[SystemKeys.machines + Array("m1".utf8)] == record.encoded)
+    }
+
     /// Containers on one kernel have the same boot ID.
     @Test(arguments: ["m1", "m2"], ["1", "2"]) func aCloneIsRefused(original: String, boot: String)
     {

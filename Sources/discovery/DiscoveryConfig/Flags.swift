@@ -41,7 +41,7 @@ package struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The address at which other machines reach this machine's services. Default: "
-                + "its first non-loopback address.", valueName: "address"))
+                + "the machine's address.", valueName: "address"))
     var address: String?
 
     @Option(
@@ -152,6 +152,8 @@ package struct Options {
     package var isUsual: Bool
     package var dns: DNSOptions
     package var host: Host
+    /// False if --address has fixed it.
+    package var followsAddress: Bool
     package var socket: String
     package var legacyFormats: [LegacyRecordFormat]
     package var routes: [Frontend]
@@ -168,9 +170,9 @@ package struct Options {
 
     /// With the defaults of this machine.
     package init(_ flags: Flags) throws {
+        let store = try flags.store.settings()
         try self.init(
-            flags, store: try flags.store.settings(), hostName: ThisMachine.name,
-            hostAddress: ThisMachine.addresses.first)
+            flags, store: store, hostName: ThisMachine.name, hostAddress: store.machineAddress)
     }
 
     init(_ flags: Flags, store: StoreSettings, hostName: String, hostAddress: String?) throws {
@@ -191,6 +193,7 @@ package struct Options {
         legacyFormats =
             (flags.registrator.map { [.registrator(prefix: $0)] } ?? [])
             + (flags.skydns.map { [.skydns(domain: $0)] } ?? [])
+        followsAddress = flags.address == nil
         host = Host(
             machine: flags.machine ?? hostName,
             address: flags.address ?? hostAddress ?? "127.0.0.1",

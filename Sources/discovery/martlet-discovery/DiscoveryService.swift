@@ -43,6 +43,11 @@ final class DiscoveryService: Service {
         let names = DNSServer(on: loop, client, feed, options.dns, given.dns, log)
         self.dns = names
         services = ServiceRegistrar(on: loop, client, feed, options, log)
+        if options.followsAddress {
+            context.followAddress(options.store, from: options.host.address) { [services] in
+                services?.move(to: $0)
+            }
+        }
         let tenants = AttachServer(on: loop, names, log)
         self.tenants = tenants
         let router = Router(client, authenticator, tenants, advertised: options.advertise)

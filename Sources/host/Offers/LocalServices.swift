@@ -53,7 +53,7 @@ package struct LocalServices: Equatable, Sendable {
         var entries: [String: Entry] = [:]
     }
 
-    package let host: Host
+    package private(set) var host: Host
     private var units: [String: Unit] = [:]
     private var unitOf: [String: String] = [:]
     /// Records of a previous run. Their health is assumed until a probe contradicts it.
@@ -141,6 +141,12 @@ package struct LocalServices: Equatable, Sendable {
         units[name, default: Unit()].isDrained = isDrained
         forgetIfEmpty(name)
         publish(name, wall)
+    }
+
+    /// Gives the machine's new address to the services that have none of their own.
+    package mutating func move(to address: String, wall: Instant) {
+        host.address = address
+        for name in units.keys.sorted() { publish(name, wall) }
     }
 
     private mutating func forgetIfEmpty(_ name: String) {

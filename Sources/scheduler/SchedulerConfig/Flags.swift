@@ -46,7 +46,8 @@ package struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Address to serve logs, exec sessions, shells and reachability probes on. "
-                + "Default: 0.0.0.0:2385 with certificates (a free port if that one is in use), "
+                + "Default: 0.0.0.0:2385 with certificates ([::]:2385 in an IPv6 cluster; "
+                + "a free port if that one is in use), "
                 + "and a free port on 127.0.0.1 without.",
             valueName: "address"))
     var listen: String?

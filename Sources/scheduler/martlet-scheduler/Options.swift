@@ -31,7 +31,7 @@ struct Options {
         machine = config.machine
         record = MachineRecord(
             id: ThisMachine.id, boot: ThisMachine.boot,
-            address: ThisMachine.addresses.first ?? "127.0.0.1", labels: config.labels,
+            address: store.machineAddress ?? "127.0.0.1", labels: config.labels,
             cpu: UInt32(clamping: config.cpu ?? ThisMachine.cores * 1_000),
             memory: UInt64(clamping: config.memory ?? ThisMachine.memory / 10 * 9),
             version: Options.version, runsRollouts: true)
@@ -59,6 +59,6 @@ struct Options {
         listen =
             config.listen
             ?? (store.certificates == nil
-                ? .host("127.0.0.1", port: 0) : .host("0.0.0.0", port: 2385))
+                ? .host("127.0.0.1", port: 0) : .host(store.wildcard, port: 2385))
     }
 }

@@ -24,7 +24,7 @@ final class SchedulerService: Service {
         let client = context.connect(options.store, keyring: keyring)
         let calls = try SchedulerService.listen(client, keyring, options, log)
         self.server = calls
-        options.record.listen = calls.address
+        options.record.listen = calls.address(at: options.record.address)
         copy = CopiedDisk(client, options)
         if let reason = copy.reason {
             (agent, fleet, dispatcher) = (nil, nil, nil)
@@ -58,6 +58,10 @@ final class SchedulerService: Service {
             keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
             ? nil
             : DispatcherShell(client, options, log)
+        context.followAddress(options.store, from: options.record.address) { [agent, copy] in
+            agent?.move(to: $0, listen: calls.address(at: $0))
+            copy.move(to: $0)
+        }
         context.ready(status)
     }
 
@@ -80,7 +84,8 @@ final class SchedulerService: Service {
         }
         do throws(LoopFailure) {
             let calls = try MachineServer(client, keyring, options, log)
-            log.info("serving logs and exec sessions on \(calls.address)")
+            log.info(
+                "serving logs and exec sessions on \(calls.address(at: options.record.address))")
             return calls
         } catch {
             throw StartFailure("\(error); choose another address with --listen")

@@ -7,9 +7,10 @@ package struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The TLS port, which is open only if the machine has a certificate.",
+            "The TLS port, which is open only if the machine has a certificate. Default: "
+                + "0.0.0.0:\(UpdateConfig.port), or [::]:\(UpdateConfig.port) in an IPv6 cluster.",
             valueName: "host:port"))
-    var listen = "0.0.0.0:\(UpdateConfig.port)"
+    var listen: String?
 
     @Option(
         help: ArgumentHelp(

@@ -25,7 +25,8 @@ package struct UpdateConfig {
     package static let port: UInt16 = 2387
     package static let socket = "/run/martlet-update/update.sock"
 
-    package var listen: Address
+    /// Nil for the usual port on all addresses.
+    package var listen: Address?
     package var policy: UpdatePolicy
     package var timeZone: String?
     package var source: Source?
@@ -42,7 +43,7 @@ package struct UpdateConfig {
         downloadRate = try automatic.rate()
         downloadTimeout = try UpdateFlags.span(automatic.downloadTimeout, "download-timeout")
         source = try automatic.releaseSource()
-        listen = try Address(flag: flags.listen, defaultPort: UpdateConfig.port)
+        listen = try flags.listen.map { try Address(flag: $0, defaultPort: UpdateConfig.port) }
         proxy = automatic.proxy
         sourceCAFile = automatic.sourceCaFile
         timeZone = automatic.timeZone

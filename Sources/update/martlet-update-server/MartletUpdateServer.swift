@@ -21,9 +21,10 @@ struct MartletUpdateServer: DaemonCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The HTTP port for clients, which are not authenticated; or 'none'.",
+            "The HTTP port for clients, which are not authenticated; or 'none'. Default: "
+                + "0.0.0.0:\(Limits.port), or [::]:\(Limits.port) in an IPv6 cluster.",
             valueName: "host:port"))
-    var listen = "0.0.0.0:\(Limits.port)"
+    var listen: String?
 
     @Option(
         help: ArgumentHelp(
@@ -72,8 +73,9 @@ struct MartletUpdateServer: DaemonCommand {
     }
 
     func start(_ context: DaemonContext) throws -> any Service {
-        let address = listen == "none" ? nil : try Address(flag: listen, defaultPort: Limits.port)
         let settings = try store.settings()
+        let listen = listen ?? Address.host(settings.wildcard, port: Limits.port).description
+        let address = listen == "none" ? nil : try Address(flag: listen, defaultPort: Limits.port)
         let keyring = try context.keyring(settings)
         let client = context.connect(settings, keyring: keyring)
         let mirror = StoreMirror(client, context.log)
@@ -113,6 +115,9 @@ struct MartletUpdateServer: DaemonCommand {
             )
         }
         let server = try DashboardServer(at: address, certificates: certificates, client)
+        let host = settings.machineAddress ?? ThisMachine.name
+        server.announce(at: host)
+        context.followAddress(settings, from: host) { [weak server] in server?.announce(at: $0) }
         let connect = {
             Client(
                 on: context.loop, client.addresses, software: context.software, keyring: keyring,

@@ -5,6 +5,7 @@ import EventLoop
 import Prometheus
 import RPC
 import TLS
+import UpdateConfig
 import UpdateEngine
 import Wire
 
@@ -41,8 +42,10 @@ final class UpdateServer: Service {
     /// Reads the store's settings, loads the certificate and opens the port, and tries again until all
     /// of it has worked. A failure is not fatal: the health gate and the unix socket must work without
     /// the port and the store.
-    func listenWithTLS(on address: Address, _ store: StoreFlags, _ context: DaemonContext) {
+    func listenWithTLS(on given: Address?, _ store: StoreFlags, _ context: DaemonContext) {
         guard !isStopping else { return }
+        let address =
+            given ?? .host((try? store.settings())?.wildcard ?? "0.0.0.0", port: UpdateConfig.port)
         let previous = healthFailure
         do {
             if !hasAccess { try loadAccess(store, context) }
@@ -62,7 +65,7 @@ final class UpdateServer: Service {
             if failure != previous { context.log.error("\(failure); retrying") }
             healthFailure = failure
             context.loop.after(Limits.listenRetry) { [weak self] in
-                self?.listenWithTLS(on: address, store, context)
+                self?.listenWithTLS(on: given, store, context)
             }
         }
         if previous != nil, healthFailure != previous { context.report(status) }
@@ -77,6 +80,8 @@ final class UpdateServer: Service {
             ClusterLink(
                 context.connect(settings, keyring: keyring), workerName: keyring?.unitsOnlyMachine,
                 context.log))
+        // The address comes from the scheduler's record; following it renews the store connection.
+        context.followAddress(settings, from: settings.machineAddress ?? "") { _ in }
         hasAccess = true
     }
 

@@ -28,7 +28,7 @@ final class ServiceRegistrar {
     private var isWaitingFor: Set<String> = ["units", "requests", "records", "name"]
     /// Called once the initial state of local and remote services has been loaded.
     var onLoaded: (() -> Void)?
-    private let leaseOwner: LeaseOwner
+    private let leaseOwner: OwnLeases
     private var hasNameConflict = false
     /// Units that are draining before they stop.
     private var drains: [PendingDrain] = []
@@ -51,7 +51,7 @@ final class ServiceRegistrar {
         node = NodeRecord(
             name: host.machine, addresses: [host.address], zone: host.zone,
             imports: options.legacyFormats.map(\.importName))
-        let seal = LeaseOwner("\(ThisMachine.id) \(host.address) \(options.socket)")
+        let seal = OwnLeases(address: host.address, socket: options.socket)
         self.leaseOwner = seal
         publisher = LeasedRecords(
             client, leaseID: { seal.lease(Loop.seed()) },
@@ -88,6 +88,16 @@ final class ServiceRegistrar {
         guard names != node.unreachable else { return }
         node.unreachable = names
         publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
+    }
+
+    /// The records get a new lease, which the next run at this address recognises as its own.
+    func move(to address: String) {
+        leaseOwner.move(to: address)
+        publisher.suspend()
+        node.addresses[0] = address
+        publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
+        change { offers, _, wall in offers.move(to: address, wall: wall) }
+        if isWaitingFor.isEmpty, !hasNameConflict { publisher.resume() }
     }
 
     private func open(_ socket: String, _ client: Client) {

@@ -82,6 +82,9 @@ package struct Agent: Core {
         case .volumes(let inventory):
             record.inventory = inventory
             effects.append(.publish(registration.key, record.encoded))
+        case .moved(let address, let listen):
+            (record.address, record.listen) = (address, listen)
+            effects.append(.publish(registration.key, record.encoded))
         case .machineHealth(let health):
             record.health = health
             effects.append(.publish(registration.key, record.encoded))

@@ -13,6 +13,8 @@ extension Agent {
         case load(Machine.Load)
         case volumes(VolumeInventory)
         case machineHealth(MachineHealth)
+        /// The machine has another address.
+        case moved(address: String, listen: String)
     }
 
     package enum Effect: Equatable, Sendable {

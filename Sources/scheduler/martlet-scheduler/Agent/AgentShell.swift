@@ -11,7 +11,7 @@ import Wire
 /// Performs the effects of `Agent`.
 final class AgentShell {
     var onAdmission: (Admission) -> Void = { _ in }
-    private let options: Options
+    private var options: Options
     private let log: Log
     private let installer: UnitInstaller
     private let runner: CoreRunner<Agent>
@@ -86,6 +86,12 @@ final class AgentShell {
         if runner.core.isAdmitted, records.isSettled { wasRegistered = true }
         guard !wasRegistered else { return nil }
         return admission.reason ?? "this machine is not registered in the store yet"
+    }
+
+    func move(to address: String, listen: String) {
+        options.record.address = address
+        healthChecker.move(to: address)
+        runner.send(.moved(address: address, listen: listen))
     }
 
     private func perform(_ effect: Agent.Effect) {

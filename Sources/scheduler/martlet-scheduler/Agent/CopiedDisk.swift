@@ -12,7 +12,7 @@ import Wire
 /// condition of the other daemons' units, and `martlet machine reset --local --new-name` removes it.
 final class CopiedDisk {
     private let client: Client
-    private let options: Options
+    private var options: Options
     private let conflict: LeasedRecords
 
     private static let probeTimeout = Instant.Span.seconds(5)
@@ -74,6 +74,8 @@ final class CopiedDisk {
             }
         }
     }
+
+    func move(to address: String) { options.record.address = address }
 
     func close() { conflict.close() }
 }

@@ -63,6 +63,11 @@ final class HealthChecker {
         reportChanges(at: now)
     }
 
+    func move(to address: String) {
+        registrations.move(to: address, wall: loop.now)
+        reportChanges(at: loop.now)
+    }
+
     private func checks(of unit: String, _ policy: HealthPolicy?) -> [ServiceRegistration] {
         guard let policy else { return [] }
         if let text = policy.serviceSections {

@@ -61,11 +61,11 @@ final class MachineServer {
     }
 
     /// The address that other machines connect to; empty for a unix socket.
-    var address: String {
+    func address(at host: String) -> String {
         guard let address = server.listeners.first?.address, case .host(_, let port) = address
         else { return "" }
         return address.isWildcard
-            ? Address.host(options.record.address, port: port).description : address.description
+            ? Address.host(host, port: port).description : address.description
     }
 
     private func accept(_ connection: Connection) {

@@ -59,17 +59,23 @@ final class DashboardServer {
             }
             renewal = Timer(on: client.loop) { [unowned self] _ in secure?.load() }
             renewal?.start(every: Limits.expiryInterval)
-            url = "https://\(DashboardServer.reachable(secure?.address ?? address))/"
         } else {
             url = "http://\(try server.open(address))/"
+        }
+    }
+
+    /// Publishes the URL. `host` is the machine's address, which stands in for a wildcard.
+    func announce(at host: String) {
+        if let address = secure?.address {
+            url = "https://\(DashboardServer.reachable(address, at: host))/"
         }
         announcement.set(DashboardKeys.servers + Array(ThisMachine.name.utf8), Array(url.utf8))
         announcement.resume()
     }
 
-    private static func reachable(_ address: Address) -> Address {
+    private static func reachable(_ address: Address, at host: String) -> Address {
         guard address.isWildcard, case .host(_, let port) = address else { return address }
-        return .host(ThisMachine.addresses.first ?? ThisMachine.name, port: port)
+        return .host(host, port: port)
     }
 
     /// A connection's listener number stands for its client's address.
