@@ -49,7 +49,8 @@ extension Reader {
         let coreos = section(top["coreos"], "coreos", keys: ["units"] + Reader.legacySections)
         let martlet = section(
             top["martlet"], "martlet",
-            keys: ["cluster", "proxy", "registries"] + ConfiguredDaemon.allCases.map(\.rawValue))
+            keys: ["address", "cluster", "proxy", "registries"]
+                + ConfiguredDaemon.allCases.map(\.rawValue))
         var config = CloudConfig()
         config.hostName = hostName(top["hostname"])
         if let keys = top["ssh_authorized_keys"] {
@@ -60,6 +61,8 @@ extension Reader {
         config.files = files(top["write_files"])
         config.units = units(coreos["units"])
         config.cluster = martlet["cluster"].flatMap { cluster($0) }
+        readAddress(martlet["address"])
+        addIPv6Bridge(for: config.cluster?.members ?? [], line: martlet["cluster"]?.line ?? 0)
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
