@@ -87,7 +87,7 @@ private typealias Machine = JoiningMachine
         for role in [MachineRole.member, .worker] {
             var machine = try Machine.joined(role, 4)
             machine.joiner = Joiner(machine.settings)
-            machine.state.addresses = []
+            machine.setAddresses()
             machine.attempt()
             #expect(machine.steps == [] && machine.probed == [])
             #expect(machine.status?.state == .joined)
@@ -183,14 +183,14 @@ private typealias Machine = JoiningMachine
 
     @Test func aNewAddressIsCertifiedOnce() throws {
         var member = try Machine.joined(.member, 2)
-        member.state.addresses = ["10.0.1.2"]
+        member.setAddresses("10.0.1.2", "10.0.0.2")
         member.attempt()
         #expect(
             member.steps == [.signCertificate(addresses: ["10.0.0.2", "10.0.1.2", "127.0.0.1"])])
         var worker = try Machine.joined(.worker, 9)
-        worker.state.addresses = ["10.88.0.1"]
+        worker.setAddresses("10.88.0.1")
         worker.attempt()
-        #expect(worker.steps.count == 2)
+        #expect(worker.steps.count == 3)
         worker.attempt()
         #expect(worker.steps == [], "an address that the member left out is not asked for again")
     }

@@ -27,6 +27,12 @@ struct JoiningMachine {
         joiner = Joiner(settings)
         state = MachineState(name: "n\(number)", addresses: ["10.0.0.\(number)"], now: 1000 * day)
         state.hasPinnedCA = true
+        state.announcedAddress = state.chosenAddress
+    }
+
+    /// The last address is the one that leads to the members.
+    mutating func setAddresses(_ addresses: String...) {
+        (state.addresses, state.chosenAddress) = (addresses, addresses.last)
     }
 
     mutating func attempt() {
@@ -77,7 +83,8 @@ struct JoiningMachine {
             state.store = config
         case .enableAccessControl: (hasAccessControl, state.recovery) = (true, nil)
         case .remember(let member): state.knownMember = member
-        case .writeClusterConfig: state.cluster = settings.members.map(\.address)
+        case .writeClusterConfig: state.cluster = settings.storeHosts(known: state.storeMembers)
+        case .announceAddress(let address): state.announcedAddress = address
         case .markWorker, .restartStore, .confirmIdentity, .startDaemons: break
         }
     }

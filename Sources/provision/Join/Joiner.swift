@@ -1,7 +1,7 @@
 package import Base
 internal import TLS
 
-/// Takes a machine into its cluster, and keeps its certificate current.
+/// Takes a machine into its cluster, and keeps its certificate and its address current.
 ///
 /// An attempt begins with `observed`, runs one step at a time, and ends with `retry`. What has been done
 /// is known only from the next observation, so an attempt after a crash is like any other.
@@ -23,6 +23,8 @@ package struct Joiner: Equatable, Sendable {
         case confirmIdentity(member: String, isRequired: Bool)
         case writeClusterConfig
         case startDaemons
+        /// Tells the other daemons the machine's address, which its certificate has by now.
+        case announceAddress(String)
     }
 
     /// A member's answer to JOIN_STATUS.
@@ -71,6 +73,8 @@ package struct Joiner: Equatable, Sendable {
     /// Since when a majority of the listed members has been ready to bootstrap.
     private var majoritySince: Int64?
     private var wasRefused = false
+    /// Why the last attempt has left the machine without the address that it should have.
+    package private(set) var addressFailure: String?
 
     package init(_ settings: JoinSettings) { self.settings = settings }
 
@@ -86,6 +90,7 @@ package struct Joiner: Equatable, Sendable {
             if case .requestAdmission(_, let addresses, _) = steps[0] {
                 certifiedAddress = addresses.first
             }
+            if case .writeStoreConfig(let config) = steps[0] { machine.store = config }
             return run(Array(steps.dropFirst()), thenProbes: thenProbes)
         case (.failed(let failure), .running(let steps, _)):
             guard case .confirmIdentity(_, isRequired: false) = steps[0] else {
@@ -104,15 +109,14 @@ package struct Joiner: Equatable, Sendable {
         }
         if let conflict { return stop(JoinStatus(.refused, conflict), for: Limits.slowRetry) }
         guard address != nil || machine.cluster != nil else {
-            return fail(.transient("waiting for a network address"))
+            return fail(.transient(own.absence))
         }
         let signing: [Step] =
             settings.role == .member && machine.hasPinnedCA && needsCertificate
             ? [.signCertificate(addresses: certificateAddresses)] : []
         guard machine.cluster == nil else {
             guard machine.hasStartedDaemons else { return run(signing + [.startDaemons]) }
-            guard signing.isEmpty else { return run(signing + afterRenewal) }
-            return run([], thenProbes: settings.role == .worker && needsCertificate)
+            return maintain(after: signing.isEmpty ? [] : signing + afterRenewal)
         }
         guard machine.recovery?.phase != .ready else { return run(signing + founding) }
         switch machine.store?.stage {
@@ -146,20 +150,11 @@ package struct Joiner: Equatable, Sendable {
             + "name and role"
     }
 
-    /// A member keeps the address that its store was configured with.
-    package var address: String? {
-        guard settings.role == .member else { return machine.addresses.first }
-        return machine.store?.address ?? machine.recovery.flatMap {
-            $0.phase == .ready ? $0.address : nil
-        }
-            ?? settings.members.map(\.address).first(where: machine.addresses.contains)
-            ?? machine.addresses.first
-    }
+    private var own: MachineAddress { MachineAddress(settings: settings, machine: machine) }
 
-    private var certificateAddresses: [String] {
-        let local = settings.role == .member ? "127.0.0.1" : nil
-        return [address, machine.addresses.first, local].compactMap { $0 }.withoutRepeats
-    }
+    package var address: String? { own.current }
+
+    private var certificateAddresses: [String] { own.certified }
 
     private var hasValidCertificate: Bool { machine.certificate?.isValid(at: machine.now) == true }
 
@@ -182,10 +177,55 @@ package struct Joiner: Equatable, Sendable {
         }
     }
 
+    // MARK: After joining
+
+    private mutating func maintain(after renewal: [Step]) -> [Effect] {
+        let steps = renewal + (hasOutdatedEndpoints ? [.writeClusterConfig] : [])
+        if own.move != nil || settings.role == .worker && needsCertificate {
+            return run(steps, thenProbes: true)
+        }
+        let isMoveUnfinished =
+            settings.role == .member && own.hasChanged
+        return run(steps + (isMoveUnfinished ? [.restartStore] : []) + announcement)
+    }
+
+    /// The old address must be silent, or this machine may be a copy of the member's disk. Another member
+    /// must respond, or the card that leads to them may just be down.
+    private mutating func move(to config: StoreConfig, _ answers: [String: Probe]) -> [Effect] {
+        guard answers.count == targets.count else {
+            phase = .probing(answers)
+            return []
+        }
+        if let address, answers[address] == .joined {
+            return stay(because: "a member still responds at \(address)")
+        }
+        guard own.isOnlyMember || answers.values.contains(.joined) else {
+            return stay(because: "no other member responds")
+        }
+        // A store that starts with a new address tells the other members.
+        return run([.writeStoreConfig(config), .restartStore, .announceAddress(config.address)])
+    }
+
+    private mutating func stay(because reason: String) -> [Effect] {
+        addressFailure = own.failure(obstacle: reason)
+        return stop(JoinStatus(.joined, addressFailure ?? reason), for: Limits.longestRetry)
+    }
+
+    private var announcement: [Step] { own.unannounced.map { [.announceAddress($0)] } ?? [] }
+
+    private var hasOutdatedEndpoints: Bool {
+        let hosts = machine.cluster ?? []
+        guard machine.storeMembers.isEmpty else {
+            return Set(hosts) != Set(settings.storeHosts(known: machine.storeMembers))
+        }
+        return !settings.members.map(\.address).allSatisfy(hosts.contains)
+    }
+
     // MARK: Founding or joining
 
     private var targets: [String] {
-        let known = (machine.cluster ?? []) + [machine.knownMember].compactMap { $0 }
+        let former = own.move == nil ? nil : address
+        let known = (machine.cluster ?? []) + [machine.knownMember, former].compactMap { $0 }
         return (settings.members.map(\.address) + known).withoutRepeats
             .filter { !machine.addresses.contains($0) && Join.unicastAddress($0) != nil }
     }
@@ -196,6 +236,7 @@ package struct Joiner: Equatable, Sendable {
     }
 
     private mutating func decide(_ answers: [String: Probe]) -> [Effect] {
+        if let config = own.move { return move(to: config, answers) }
         let joined = targets.filter { answers[$0] == .joined }
         let isComplete = answers.count == targets.count
         let member = joined.first { $0 != lastAsked } ?? (isComplete ? joined.first : nil)
@@ -235,7 +276,7 @@ package struct Joiner: Equatable, Sendable {
 
     private var isFounder: Bool {
         settings.role == .member && machine.store == nil && machine.cluster == nil
-            && address == settings.members[0].address
+            && machine.addresses.contains(settings.members[0].address)
     }
 
     private func obstacle(_ answers: [String: Probe]) -> JoinFailure {
@@ -280,7 +321,7 @@ package struct Joiner: Equatable, Sendable {
         let admission = Step.requestAdmission(
             member: member, addresses: certificateAddresses,
             withToken: !isRenewal || !hasValidCertificate || mayBeForgotten && wasRefused)
-        if isRenewal { return [admission, .writeClusterConfig] + afterRenewal }
+        if isRenewal { return [admission, .writeClusterConfig] + announcement + afterRenewal }
         guard settings.role == .member, let address else {
             return [admission, .markWorker, .writeClusterConfig, .startDaemons]
         }
@@ -307,7 +348,9 @@ package struct Joiner: Equatable, Sendable {
         if thenProbes { return probe() }
         delay = Limits.firstRetry
         (lastAsked, wasRefused) = (nil, false)
-        let status = JoinStatus(.joined, "joined as \(settings.role) '\(machine.name)'")
+        addressFailure = own.failure()
+        let status = JoinStatus(
+            .joined, addressFailure ?? "joined as \(settings.role) '\(machine.name)'")
         return stop(status, for: Limits.renewalCheck)
     }
 
@@ -320,9 +363,12 @@ package struct Joiner: Equatable, Sendable {
         let pause = delay
         delay = min(Instant.Span(nanoseconds: 2 * delay.nanoseconds), Limits.longestRetry)
         if machine.cluster != nil, machine.hasStartedDaemons {
-            let isUrgent = !hasValidCertificate || mayBeForgotten
+            let isMoving = own.move != nil || own.hasChanged
+            let isUrgent = !hasValidCertificate || mayBeForgotten || isMoving
+            let goal = isMoving ? "change this machine's address" : "renew the certificate"
+            addressFailure = own.failure(obstacle: failure.description)
             return stop(
-                JoinStatus(.joined, "cannot renew the certificate: \(failure)"),
+                JoinStatus(.joined, addressFailure ?? "cannot \(goal): \(failure)"),
                 for: isUrgent ? pause : Limits.slowRetry)
         }
         switch failure {

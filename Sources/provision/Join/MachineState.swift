@@ -3,8 +3,15 @@ package import TLS
 /// What a machine finds on its disk and its interfaces at the start of an attempt.
 package struct MachineState: Equatable, Sendable {
     package var name: String
-    /// The first is the one that its daemons advertise.
     package var addresses: [String]
+    /// The one by which the cluster should know it; nil if it has none that `addressSetting` allows.
+    package var chosenAddress: String?
+    /// The value of `martlet.address`.
+    package var addressSetting: String?
+    /// The address that the other daemons were last told during this boot.
+    package var announcedAddress: String?
+    /// The addresses in the store's member list; empty while that is unknown.
+    package var storeMembers: [String] = []
     /// Seconds since 1970.
     package var now: Int64
     /// The CA certificate on disk is the one that the token names.
@@ -30,6 +37,7 @@ package struct MachineState: Equatable, Sendable {
         self.name = name
         self.addresses = addresses
         self.now = now
+        chosenAddress = addresses.first
     }
 }
 

@@ -40,6 +40,7 @@ final class ChangeWatcher: Service {
     }
 
     private var trust: TrustFollower? { (membership as? JoinService)?.trust }
+    private var members: MemberWatch? { (membership as? JoinService)?.storeMembers }
     private var statusKey: [UInt8] { SystemKeys.provisioning + Array(machine.utf8) }
 
     var healthFailure: String? { membership.healthFailure }
@@ -65,6 +66,7 @@ final class ChangeWatcher: Service {
         self.client = client
         sync = client.syncEndpoints { _ in }
         trust?.attach(client)
+        members?.attach(client)
         replicas = [
             watch(ChangeRequest.key(of: machine), client) {
                 $0.requestID = $1.flatMap(ChangeRequest.init)?.id
@@ -91,6 +93,7 @@ final class ChangeWatcher: Service {
     private func disconnect() {
         for replica in replicas { replica.cancel() }
         trust?.attach(nil)
+        members?.attach(nil)
         sync?.close()
         client?.close()
         (replicas, sync, client) = ([], nil, nil)

@@ -46,10 +46,10 @@ final class EtcdJoinService: Service {
         {
             return finish(nil)
         }
-        let own = ThisMachine.addresses
         guard
-            let address = settings.address ?? settings.members.first(where: own.contains)
-                ?? own.first
+            let address = settings.address
+                ?? ThisMachine.addressRule.choose(
+                    members: settings.members, source: ThisMachine.source)
         else {
             return finish(.transient("waiting for a network address"))
         }

@@ -12,6 +12,7 @@ import Wire
 final class JoinService: Service {
     let recovery: RecoveryWatch
     let trust: TrustFollower
+    let storeMembers = MemberWatch()
     private let context: DaemonContext
     private let settings: JoinSettings
     private let certificateLifetime: Int64
@@ -20,11 +21,12 @@ final class JoinService: Service {
     private var joiner: Joiner
     private var machine: MachineState?
     private var timer: Timer?
+    private var interfaces: InterfaceWatch?
     /// A member's certificate, for its join port and its store client.
     private var keyring: Keyring?
     private var server: JoinServer?
-    /// The store's endpoints, as the admitting member told them.
-    private var endpoints: [String] = []
+    /// The members' addresses, as the store or the admitting member last told them.
+    private var knownHosts: [String]?
     private var hasReloadedUnits = false
 
     private var name: String { machine?.name ?? ThisMachine.name }
@@ -43,6 +45,7 @@ final class JoinService: Service {
         recovery = RecoveryWatch(context, settings, members)
         joiner = Joiner(settings)
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
+        interfaces = InterfaceWatch(on: context.loop) { [weak self] in self?.observe() }
         trust.onChange = { [weak self] in self?.trustChanged() }
         observe()
     }
@@ -51,7 +54,7 @@ final class JoinService: Service {
         guard let status = reporter.status else { return "starting" }
         guard status.state == .joined else { return status.message }
         let isValid = machine?.certificate?.isValid(at: MachineFiles.now) == true
-        return isValid ? nil : "this machine's certificate is not valid now"
+        return isValid ? joiner.addressFailure : "this machine's certificate is not valid now"
     }
 
     func collectMetrics(into page: inout Exposition) {
@@ -73,6 +76,7 @@ final class JoinService: Service {
     func stop(then done: @escaping () -> Void) {
         timer?.close()
         timer = nil
+        interfaces?.close()
         recovery.close()
         server?.close()
         done()
@@ -81,7 +85,7 @@ final class JoinService: Service {
     // MARK: Events and effects
 
     private func readMachine() throws(JoinFailure) -> MachineState {
-        var machine = try MachineFiles.observe(token: settings.token)
+        var machine = try MachineFiles.observe(settings)
         try trust.amend(&machine)
         return machine
     }
@@ -93,10 +97,13 @@ final class JoinService: Service {
     }
 
     private func observe() {
+        storeMembers.resume()
+        if !storeMembers.hosts.isEmpty { knownHosts = storeMembers.hosts }
         do throws(JoinFailure) {
             machine = try readMachine()
             machine?.hasSeenWorker = server?.hasSeenWorker ?? false
             machine?.recoveredAt = recovery.recoveredAt
+            machine?.storeMembers = storeMembers.hosts
             try serve()
         } catch {
             reporter.report(JoinStatus(.joining, error.description))
@@ -192,6 +199,11 @@ final class JoinService: Service {
         case .writeClusterConfig:
             complete(done) { () throws(JoinFailure) in try writeClusterConfig() }
         case .startDaemons: units.startDaemons(done)
+        case .announceAddress(let address):
+            context.log.info("this machine's address is \(address)")
+            complete(done) { () throws(JoinFailure) in
+                try MachineFiles.write(Array("\(address)\n".utf8), to: AddressRule.choiceFile)
+            }
         }
     }
 
@@ -204,9 +216,7 @@ final class JoinService: Service {
     }
 
     private func accept(_ response: JoinResponse) throws(JoinFailure) {
-        endpoints = response.endpoints.filter {
-            Join.host(of: $0).flatMap(Join.unicastAddress) != nil
-        }
+        knownHosts = response.endpoints.compactMap(Join.host).compactMap(Join.unicastAddress)
         guard settings.role == .worker else { return }
         let pem = response.certificate
         let key = try MachineFiles.privateKey().publicKey.pem
@@ -265,12 +275,10 @@ final class JoinService: Service {
         }
     }
 
-    /// A member's daemons prefer its own store, and use the others while that is down.
     private func writeClusterConfig() throws(JoinFailure) {
-        let local = settings.role == .member ? ["127.0.0.1"] : []
-        let hosts = local + endpoints.compactMap(Join.host) + settings.members.map(\.address)
+        let hosts = settings.storeHosts(known: knownHosts ?? machine?.cluster ?? [])
         try MachineFiles.writeClusterConfig(
-            endpoints: hosts.withoutRepeats.prefix(Client.maximumEndpoints).map {
+            endpoints: hosts.prefix(Client.maximumEndpoints).map {
                 Join.endpoint($0, Join.storeClientPort)
             })
     }

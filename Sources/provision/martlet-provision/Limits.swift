@@ -10,6 +10,8 @@ enum Limits {
     static let accessRetry = Instant.Span.seconds(1)
     /// Before the files are read again after a failure.
     static let observeRetry = Instant.Span.seconds(2)
+    /// How long the interfaces may settle after a change before the address is chosen again.
+    static let addressDelay = Instant.Span.milliseconds(300)
     /// Between attempts to enter a cluster that etcd's settings describe.
     static let etcdRetry = Instant.Span.seconds(1)
     /// Between checks of the files that `ChangeWatcher` follows.

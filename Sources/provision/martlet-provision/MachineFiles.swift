@@ -28,9 +28,11 @@ enum MachineFiles {
 
     // MARK: Reading
 
-    static func observe(token: JoinToken) throws(JoinFailure) -> MachineState {
-        var state = MachineState(name: ThisMachine.name, addresses: ThisMachine.addresses, now: now)
-        state.hasPinnedCA = try certificate(at: ca)?.fingerprint == token.caHash
+    static func observe(_ settings: JoinSettings) throws(JoinFailure) -> MachineState {
+        var rule = ThisMachine.addressRule
+        var state = MachineState(
+            name: ThisMachine.name, addresses: rule.interfaces.map(\.address), now: now)
+        state.hasPinnedCA = try certificate(at: ca)?.fingerprint == settings.token.caHash
         state.certificate = try certificate(at: certificate).map(CertificateState.init)
         state.store = try text(storeConfig(of: state.name)).flatMap(StoreConfig.init(file:))
         let configs = ((try? SmallFile.names(in: storeConfigs)) ?? []).count {
@@ -42,6 +44,13 @@ enum MachineFiles {
         state.recovery = try RecoveryFiles.load()
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
+        state.addressSetting = rule.setting
+        state.announcedAddress = ThisMachine.chosenAddress
+        // Without a route to any member the rule takes the first address, so the one in use goes there.
+        let used = state.store?.address ?? state.announcedAddress
+        rule.interfaces.sort { $0.address == used && $1.address != used }
+        state.chosenAddress = rule.choose(
+            members: state.memberAddresses(settings), source: ThisMachine.source)
         return state
     }
 

@@ -61,7 +61,8 @@ struct MartletProvision: DaemonCommand {
     var etcdMember: [String] = []
     @Option(
         help: ArgumentHelp(
-            "Where its members reach this machine. Default: its first address.", valueName: "host"))
+            "Where its members reach this machine. Default: the machine's address.",
+            valueName: "host"))
     var etcdAddress: String?
     @Option(
         help: ArgumentHelp("Instead of --etcd-member: an etcd discovery token.", valueName: "url"))
