@@ -148,12 +148,15 @@ def certificates():
 
 
 def addresses():
-    """An address with a smaller scope comes first, as that of a NAT interface does."""
+    """Two schedulers are told to listen on one address."""
     restart = "systemctl restart martlet-scheduler"
+    config = "/etc/martlet/scheduler.conf"
 
     def begin():
         for name in ("n2", "n3"):
+            sh(name, f"echo 'listen = 192.0.2.1:2385' >>{config}")
             sh(name, f"ip address add 192.0.2.1 dev eth0 scope link; {restart}; ip address del 192.0.2.1/32 dev eth0")
+            sh(name, f"sed -i '$d' {config}")
 
     return [Fault("address/192.0.2.1", "'n3'", begin, lambda: [sh(name, restart) for name in ("n2", "n3")])]
 
