@@ -49,7 +49,7 @@ extension Reader {
         let coreos = section(top["coreos"], "coreos", keys: ["units"] + Reader.legacySections)
         let martlet = section(
             top["martlet"], "martlet",
-            keys: ["cluster", "proxy", "registries", "network", "firewall"]
+            keys: ["address", "cluster", "proxy", "registries", "network", "firewall"]
                 + ConfiguredDaemon.allCases.map(\.rawValue))
         var config = CloudConfig()
         config.hostName = hostName(top["hostname"])
@@ -61,6 +61,8 @@ extension Reader {
         config.files = files(top["write_files"])
         config.units = units(coreos["units"])
         config.cluster = martlet["cluster"].flatMap { cluster($0) }
+        readAddress(martlet["address"])
+        addIPv6Bridge(for: config.cluster?.members ?? [], line: martlet["cluster"]?.line ?? 0)
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
