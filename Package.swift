@@ -463,6 +463,12 @@ let package = Package(
                 argumentParser,
             ]),
         // Tests.
+        tests(
+            "NetworkTests",
+            [
+                "HostNetwork", "NetworkAllocation", "NetworkModel", "ClusterModel", "Problems",
+                "Catalog", "Names", "DNS", "Offers", "UnitFiles", "Wire", "Base",
+            ]),
         tests("BaseTests", ["Base"]),
         tests("WireTests", ["Wire", "CProtobuf", "Base"]),
         tests("RaftTests", ["Raft", "Base"], resources: ["Transcripts"]),

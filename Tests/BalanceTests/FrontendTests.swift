@@ -45,19 +45,10 @@ import Wire
     }
 
     private static func wish(_ value: String) -> LabelRoute? {
-        LabelRoute.of(
-            "web",
-            [
-                Instance(service: "web"),
-                Instance(
-                    service: "web", labels: [ServiceLabel(name: LabelRoute.label, value: value)]),
-                Instance(
-                    service: "web", labels: [ServiceLabel(name: LabelRoute.label, value: "9")]),
-            ])
+        LabelRoute.parse("web", value)
     }
 
     @Test func aServiceMayAskForALoopbackAddress() throws {
-        #expect(LabelRoute.of("web", [Instance(service: "web")]) == nil)
         for value in [
             "8080", "127.0.0.1:8080,policy=consistent-hash", "127.1.0.1:80", "[::1]:8080",
         ] {

@@ -42,6 +42,10 @@ import UnitFiles
         ("resources: {limits: {memory: 129e6}}", "MemoryMax=129000000"),
         ("resources: {limits: {cpu: .5}}", "CPUQuota=50%"),
         ("resources: {limits: {cpu: 0.1}}", "CPUQuota=10%"),
+        (
+            "env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]",
+            "IP=${MARTLET_CONTAINER_ADDRESS}"
+        ),
         ("args: [a$$b]", " a$$b\n"), ("args: [$(UNKNOWN)]", "\"$$(UNKNOWN)\""),
         ("ports: [{containerPort: 80, hostPort: 80, hostIP: '::1'}]", "--publish=[::1]:80:80"),
         (

@@ -256,6 +256,24 @@ struct PlacementHarness {
             harness["d"] + harness["e"] + harness["f"] != [] && harness.reasons["f.service"] != nil)
     }
 
+    @Test(arguments: [(true, "", 3), (false, "", 1), (true, "Public=80", 1)])
+    func containersShareAPortOnTheContainerNetwork(hasNetwork: Bool, more: String, count: Int)
+        throws
+    {
+        var (harness, machine) = (
+            PlacementHarness(), Machine(name: "m1", cpu: 4_000, memory: 8 << 30)
+        )
+        machine.hasNetwork = hasNetwork
+        harness.placement.set(machine: "m1", machine, at: .zero)
+        let name = try UnitName("web@")
+        let spec = UnitSpec(
+            "[Container]\nImage=web\n[X-Service]\nPort=80\n[X-Martlet]\nCount=3\n" + more, of: name)
+        harness.placement.set(
+            unit: name, .init(unitSpec: spec, target: .running, revision: 1, version: 0))
+        try harness.settle()
+        #expect(harness.running.count == count)
+    }
+
     @Test func thoseWhoBelongTogetherMoveTogether() throws {
         var harness = harness(2)
         try harness.want("side", "MachineOf=main")

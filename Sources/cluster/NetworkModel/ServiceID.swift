@@ -75,7 +75,9 @@ package struct RouteAddress: Hashable, Sendable {
 
     package init?(_ label: String) {
         let terms = label.split(separator: ",")
-        guard let address = terms.first, let colon = address.lastIndex(of: ":"),
+        // A port alone is one of 127.0.0.1.
+        guard let address = terms.first.map({ $0.contains(":") ? $0 : "127.0.0.1:" + $0 }),
+            let colon = address.lastIndex(of: ":"),
             let port = UInt16(address[colon...].dropFirst()), port > 0
         else { return nil }
         (host, self.port, isUDP) = (

@@ -1,6 +1,5 @@
 package import Base
 package import ClusterModel
-internal import NetworkModel
 internal import Records
 package import Wire
 
@@ -161,13 +160,6 @@ extension ClusterView {
         }
         return own.sorted { $0.key < $1.key }.filter { seen.insert($0.key.service).inserted }
             .prefix(RolloutLimits.probedServices).map { id, instance in
-                // podman publishes no port on IPv6.
-                if instance.address.contains(":"),
-                    let own = network.endpoint(of: instance, from: machine),
-                    own.address != instance.address
-                {
-                    return (id.service, "\(own.address):\(own.port)")
-                }
                 let host =
                     instance.address.contains(":") ? "[\(instance.address)]" : instance.address
                 return (id.service, "\(host):\(instance.port)")

@@ -16,12 +16,14 @@ package struct Tunnel: Equatable, Sendable {
     package let mtu: UInt32
     /// In the order of their names.
     package let peers: [Peer]
+    private let isOnIPv6: Bool
 
     init(
         of machine: String, _ plan: NetworkPlan, range: AddressRange, subnet: AddressRange,
         mtu: UInt32?
     ) {
         (self.range, self.subnet) = (range, subnet)
+        isOnIPv6 = AddressFamily(address: plan.peers[machine]?.address ?? "") == .ipv6
         let smallest = [mtu, plan.mtu].compactMap { $0 }.min() ?? NetworkLimits.defaultMTU
         self.mtu = max(smallest, NetworkLimits.mtu.lowerBound)
         peers = plan.peers.sorted { $0.key < $1.key }.compactMap { name, peer in
@@ -64,6 +66,9 @@ package struct Tunnel: Equatable, Sendable {
         let digits = String(subnet.first.number, radix: 16)
         let id = String(String(repeating: digits, count: 10).prefix(64))
         let leases = NetworkLimits.dynamicHosts
+        // This subnet is for the outside world and for published ports, and is not routed in tunnels.
+        let prefix = "fd6d:6172:746d:\(String(subnet.first.number >> 8 & 0xFFFF, radix: 16))::"
+        let local = isOnIPv6 ? #", {"subnet": "\#(prefix)/64", "gateway": "\#(prefix)1"}"# : ""
         return """
             {
               "name": "\(subnet.podmanNetwork)",
@@ -77,7 +82,8 @@ package struct Tunnel: Equatable, Sendable {
                   "start_ip": "\(subnet[leases.lowerBound])",
                   "end_ip": "\(subnet[leases.upperBound])"
                 }
-              }],
+              }\(local)],
+              "ipv6_enabled": \(isOnIPv6),
               "dns_enabled": false,
               "options": {"mtu": "\(mtu)"},
               "ipam_options": {"driver": "host-local"}

@@ -1,0 +1,80 @@
+import Catalog
+import DNS
+import Names
+import NetworkModel
+import Testing
+import Wire
+
+@Suite struct ServiceNameTests {
+    private var cluster = NetworkCluster(machines: 2)
+
+    /// `namespace` is nil for a client that is no container.
+    private func resolve(_ name: String, in namespace: String? = nil) -> String {
+        var resolver = NameResolver(
+            domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
+        (resolver.machine, resolver.clientNamespace) = ("m1", namespace)
+        guard
+            case .answer(let answer, _) = resolver.resolve(
+                Question(DomainName(name)!, .a, id: 1), in: cluster.catalog)
+        else { return "forwarded" }
+        let addresses = answer.records.compactMap { record -> String? in
+            if case .address(let address) = record.content { "\(address)" } else { nil }
+        }
+        return answer.code == .noSuchName ? "unknown" : addresses.joined(separator: " ")
+    }
+
+    @Test mutating func aBareNameMeansTheOwnNamespaceAlone() {
+        for unit in ["db.service", "staging:db.service"] { cluster.submit(unit) }
+        let (production, staging) = (cluster.address("db"), cluster.address("staging:db"))
+        #expect(production != staging)
+        #expect(resolve("db", in: "") == production && resolve("DB", in: "staging") == staging)
+        #expect(resolve("db", in: "other") == "forwarded" && resolve("db") == "forwarded")
+        #expect(
+            resolve("db.default", in: "other") == production
+                && resolve("db.svc.martlet") == production)
+        #expect(
+            resolve("db.staging.svc.martlet") == staging
+                && resolve("db.staging.svc.cluster.local") == staging)
+    }
+
+    @Test mutating func aNameThatOnlyOneNamespaceHasResolvesEverywhere() {
+        cluster.run("db", "staging:db.service", on: "m2")
+        #expect(resolve("db.service.martlet") == "10.24.17.9" && cluster.catalog.names == ["db"])
+        cluster.submit("db.service")
+        #expect(
+            resolve("db.service.martlet") == "unknown"
+                && cluster.catalog.names == ["db", "staging:db"])
+        #expect(resolve("db.service.martlet", in: "staging") == "10.24.17.9")
+    }
+
+    @Test mutating func singleInstancesHaveNames() {
+        cluster.run("web", "shop:web@1.service", on: "m1")
+        cluster.run("web", "shop:web@2.service", on: "m2") { $0.condition = .starting }
+        for name in [
+            "web-2", "web-2.web", "m2.web.shop", "web-2.web.shop.svc.martlet",
+            "web-2.web.shop.svc.cluster.local",
+        ] {
+            #expect(resolve(name, in: "shop") == "10.24.17.9", "\(name)")
+        }
+        #expect(resolve("web-3.web.shop.svc.martlet") == "unknown")
+    }
+
+    @Test mutating func aChosenHostPortKeepsTheMachinesAddress() {
+        cluster.run("web", "web.service", on: "m2") { $0.port = 8_080 }
+        #expect(resolve("web.service.martlet") == "192.168.0.2")
+    }
+
+    @Test mutating func aDeclaredRouteExistsWithoutTheNetworkAndStaysWithItsNamespace() {
+        cluster = NetworkCluster()
+        for unit in ["shop:db.service", "a:db.service"] {
+            cluster.submit(unit, "Port=80\nMeta.Route=127.1.0.2:80")
+        }
+        cluster.run("db", "a:db.service", on: "m1") {
+            $0.labels = [ServiceLabel(name: "Route", value: "127.1.0.2:80")]
+        }
+        #expect(resolve("db.route.martlet", in: "shop") == "127.1.0.2")
+        #expect(
+            resolve("db.route.martlet", in: "a") == "unknown"
+                && resolve("db", in: "shop") == "forwarded")
+    }
+}
