@@ -21,12 +21,25 @@ import Testing
         ),
     ])
     func settings(text: String, expected: String) throws {
-        let file = try #require(read(text).config).files.first {
-            $0.path == "/etc/martlet/network.conf"
+        #expect(try written(text, MachineFacts()) ?? "" == expected)
+    }
+
+    @Test func anOmissionChangesNothingButARollbackDoes() throws {
+        var machine = MachineFacts()
+        machine.networkSettings = ["container-network = yes", "firewall = yes"]
+        #expect(try written("hostname: a", machine) == nil)
+        #expect(try written("martlet: {firewall: false}", machine) == "container-network = yes")
+        machine.restoredNetworkSettings = []
+        #expect(try written("hostname: a", machine) == "")
+    }
+
+    /// Nil if the file is left alone.
+    private func written(_ text: String, _ machine: MachineFacts) throws -> String? {
+        let plan = Plan(try #require(read(text).config), for: machine, naming: .leave)
+        return plan.entries.first { $0.path == "/etc/martlet/network.conf" }.map {
+            String(decoding: $0.bytes, as: UTF8.self).split(separator: "\n").dropFirst().joined(
+                separator: "|")
         }
-        let lines = String(decoding: file?.content ?? [], as: UTF8.self).split(separator: "\n")
-            .dropFirst()
-        #expect(lines.joined(separator: "|") == expected)
     }
 
     @Test(arguments: [

@@ -15,7 +15,7 @@ package enum ContainerNetwork {
     package static let unit = "martlet-discovery@network.service"
     package static let link = "martlet0"
     /// WireGuard's UDP port. The usual 51820 is left to the operator's own tunnels.
-    package static let port: UInt16 = 2388
+    package static let port: UInt16 = 2384
     /// The nftables tables, each with its family.
     package static let servicesTable = "ip martlet-network"
     package static let firewallTable = "inet martlet-firewall"

@@ -16,9 +16,6 @@ struct NetworkFlags: ParsableArguments {
     @Flag(help: "With --network: close the ports that nothing declares public.")
     var firewall = false
 
-    @Flag(help: "With --firewall: open the TLS ports of a store member.")
-    var firewallMember = false
-
     @Option(
         help: ArgumentHelp(
             "With --firewall: open ports, as in '8080', '53/udp from 192.0.2.0/24' or 'all from "
@@ -28,7 +25,6 @@ struct NetworkFlags: ParsableArguments {
     func settings() throws -> NetworkSettings {
         var settings = NetworkSettings()
         (settings.wantsNetwork, settings.wantsFirewall) = (containerNetwork, firewall)
-        settings.isMember = firewallMember
         settings.range = networkRange.flatMap { AddressRange(clusterRange: $0) }
         if let networkRange, settings.range == nil {
             throw ValidationError(

@@ -24,6 +24,9 @@ package struct CloudConfig: Equatable, Sendable {
     package var managesHosts = false
     package var timeZone: Located<String>?
     package var cluster: Cluster?
+    /// Their lines of network.conf: none if the feature is off, and nil if it is not mentioned.
+    var network: [String]?
+    var firewall: [String]?
     /// Nil when there is a `cluster`.
     package var etcdCluster: EtcdCluster?
     /// `name` of `coreos.etcd2`: the host name of a new machine, if no other is given.

@@ -11,11 +11,15 @@ extension Provisioner {
         _ text: [UInt8], _ validated: Reading, source: String, mode: Mode, generation: Int? = nil
     ) throws(Diagnostic) -> UnitRequests? {
         if let generation { restoredStoreOptions = try storeOptions(ofGeneration: generation) }
+        restoredNetworkSettings = generation.flatMap {
+            $0 != history.current || inventory.isIncomplete
+                ? history.networkSettings[$0] ?? [] : nil
+        }
         guard let change = try begin(text, validated, source: source, mode: mode) else {
             return nil
         }
         let isNewText = try records.text(.applied) != text
-        if isNewText || generation != nil { try recordStoreOptions() }
+        if isNewText || generation != nil { try recordLastingSettings() }
         try record(change)
         let wasActive = try stopDaemons(for: change)
         try retireUnits(of: change)
@@ -183,6 +187,7 @@ extension Plan.Entry {
 
     /// As `plan` and `apply` print it.
     var summary: String {
-        "\(content == .mask ? "mask" : content == .noMask ? "unmask" : "write") \(path)"
+        guard content != .absent else { return removalSummary }
+        return "\(content == .mask ? "mask" : content == .noMask ? "unmask" : "write") \(path)"
     }
 }

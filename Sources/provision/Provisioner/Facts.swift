@@ -3,6 +3,7 @@ internal import Daemon
 internal import DataSources
 internal import Glibc
 internal import Join
+internal import NetworkModel
 
 /// Reads the `MachineFacts`.
 extension Provisioner {
@@ -19,6 +20,8 @@ extension Provisioner {
         (facts.platformHostName, facts.platformKeys) = (metadata?.hostName, metadata?.sshKeys)
         (facts.importedKeys, facts.formerUsers) = (importedKeys, inventory.users)
         facts.stores = try stores()
+        facts.networkSettings = try networkSettings()
+        facts.restoredNetworkSettings = restoredNetworkSettings
         if let settings = try tree.read(Paths.joinSettings) {
             let text = String(decoding: settings, as: UTF8.self)
             let role = Provisioner.value(of: "role", in: text)
@@ -29,6 +32,13 @@ extension Provisioner {
             facts.rotatedCA = try rotatedCA()
         }
         return facts
+    }
+
+    func networkSettings() throws(Diagnostic) -> [String] {
+        try tree.text(ContainerNetwork.configFile).split(whereSeparator: \.isNewline)
+            .map { String($0.drop { $0.isWhitespace || $0 == "\u{FEFF}" }) }.filter {
+                !$0.hasPrefix("#")
+            }
     }
 
     private func rotatedCA() throws(Diagnostic) -> RotatedCA? {

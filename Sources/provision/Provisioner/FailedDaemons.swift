@@ -2,6 +2,7 @@ internal import Base
 package import CloudConfig
 internal import Daemon
 internal import EventLoop
+internal import NetworkModel
 
 /// A daemon of this machine that has ended with an error, and is not running again.
 package struct FailedDaemon: Equatable, Sendable {
@@ -18,7 +19,9 @@ extension Provisioner {
         let host = ThisMachine.name
         let units =
             (Names.isHostName(host) ? [Provisioner.storeUnit(of: host)] : [])
-            + ConfiguredDaemon.allCases.map(\.unit) + [Systemctl.joinService]
+            + ConfiguredDaemon.allCases.map(\.unit) + [
+                ContainerNetwork.unit, Systemctl.joinService,
+            ]
         let blocks = try systemctl.properties(
             ["ActiveState", "SubState", "Result", "ExecMainStatus", "StatusText"], of: units)
         return zip(units, blocks).compactMap(FailedDaemon.init)

@@ -3,6 +3,7 @@ internal import CloudConfig
 internal import Daemon
 internal import DataSources
 internal import EventLoop
+internal import NetworkModel
 
 /// Makes the running system take up the files that a run has written.
 extension Provisioner {
@@ -56,7 +57,11 @@ extension Provisioner {
     /// Also one that has failed, which its previous settings may have caused.
     private func restartDaemon(_ unit: String, waits: Bool) throws(Diagnostic) {
         let block = try systemctl.properties(["ActiveState"], of: [unit])[0]
-        guard Provisioner.value(of: "ActiveState", in: block) != "inactive" else { return }
+        // The network's daemon is inactive only for want of its settings.
+        let isTurnedOn = unit == ContainerNetwork.unit && tree.exists(ContainerNetwork.configFile)
+        guard isTurnedOn || Provisioner.value(of: "ActiveState", in: block) != "inactive" else {
+            return
+        }
         let began = Loop.wallClock.nanoseconds
         let done = systemctl.run(
             ["restart"] + (waits ? [] : ["--no-block"]), [unit], timeout: Limits.jobs)

@@ -67,6 +67,7 @@ package final class Provisioner {
     var isTrial = false
     /// Those of the generation that this run returns to.
     var restoredStoreOptions: [String]?
+    var restoredNetworkSettings: [String]?
     /// The generation that this run has created.
     var addedGeneration: Int?
     private var savedState: ProvisionState?

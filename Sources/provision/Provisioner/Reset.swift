@@ -11,7 +11,7 @@ extension Provisioner {
     /// What the cloud-config says about the cluster.
     private static let joinFiles = [
         Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.trust, Systemctl.targetLink,
-        "/etc/martlet/pki/next.key", "/etc/martlet/pki/ca.crt.denied",
+        "/etc/martlet/pki/next.key", "/etc/martlet/pki/ca.crt.denied", ContainerNetwork.configFile,
     ]
     /// What the machine got by joining it.
     private static let identityFiles =

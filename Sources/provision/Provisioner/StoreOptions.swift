@@ -2,7 +2,7 @@ internal import CloudConfig
 internal import Join
 
 /// The options of a member's store. They outlast a cloud-config without `martlet.cluster`, so the
-/// history records which were in force with each generation.
+/// history records which were in force with each generation, as it does for the network's settings.
 extension Provisioner {
     private static let optionPrefix = "store-option = "
 
@@ -11,11 +11,13 @@ extension Provisioner {
     }
 
     /// Before the current generation is left. A run that did not finish has recorded them already.
-    func recordStoreOptions() throws(Diagnostic) {
+    func recordLastingSettings() throws(Diagnostic) {
         guard !inventory.isIncomplete else { return }
         history.storeOptions[history.current] = try tree.text(Paths.joinSettings)
             .split(separator: "\n").filter { $0.hasPrefix(Provisioner.optionPrefix) }
             .map { String($0.dropFirst(Provisioner.optionPrefix.count)) }
+        let network = try networkSettings()
+        history.networkSettings[history.current] = network.isEmpty ? nil : network
         try records.save(history)
     }
 

@@ -12,6 +12,7 @@ final class NetworkFiles {
     private var isSaved = false
     private var isFailing = false
 
+    private static let joinSettings = "/etc/martlet/provision.conf"
     private static let watched = [
         ContainerNetwork.localInstancesFile, ContainerNetwork.publicPortsFolder,
         ContainerNetwork.containersFolder,
@@ -20,8 +21,15 @@ final class NetworkFiles {
     init(_ log: Log) { self.log = log }
 
     static var isJoining: Bool {
-        FileStamp(of: "/etc/martlet/provision.conf") != nil
+        FileStamp(of: joinSettings) != nil
             && FileStamp(of: StoreSettings.clusterFile) == nil
+    }
+
+    /// Whether the machine has a store with TLS, or is about to.
+    static func isMember(_ machine: String, _ store: StoreSettings) -> Bool {
+        lines(at: joinSettings).contains { $0.filter { !$0.isWhitespace } == "role=member" }
+            || store.certificates != nil
+                && FileStamp(of: "/etc/martlet/store/\(machine).conf") != nil
     }
 
     static func records(at path: String) -> SavedRecords? {

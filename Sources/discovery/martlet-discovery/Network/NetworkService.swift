@@ -39,7 +39,9 @@ final class NetworkService: Service {
 
     init(_ options: Options, _ context: DaemonContext) throws {
         self.context = context
-        network = HostNetwork(machine: options.host.machine, options.network)
+        var settings = options.network
+        settings.isMember = NetworkFiles.isMember(options.host.machine, options.store)
+        network = HostNetwork(machine: options.host.machine, settings)
         files = NetworkFiles(context.log)
         kernel = NetworkKernel(on: context.loop)
         files.load(into: &network)
@@ -148,22 +150,27 @@ final class NetworkService: Service {
             ?? "\(tunnel ?? absence); firewall \(kernel.firewall == nil ? "off" : "on")"
     }
 
-    /// With both features off, it runs only until the kernel and the store have nothing left of them.
+    /// With both features off, it works only until the kernel and the store have nothing left of them.
     private func finishRemoval() {
         if healthFailure != nil { reconcile() }
         publisher?.retry()
         guard healthFailure == nil, publisher?.isSettled != false else { return }
         files.removeRecords()
         context.log.info("the container network and the firewall are off")
-        context.loop.stop()
+        stopFollowing()
     }
 
     func stop(then done: @escaping () -> Void) {
-        files.save(network.records)
-        for replica in replicas { replica.cancel() }
-        timer?.close()
-        pending.take()?.close()
-        publisher?.close()
+        if !network.settings.isOff { files.save(network.records) }
+        stopFollowing()
         done()
+    }
+
+    private func stopFollowing() {
+        for replica in replicas { replica.cancel() }
+        replicas = []
+        timer.take()?.close()
+        pending.take()?.close()
+        publisher.take()?.close()
     }
 }

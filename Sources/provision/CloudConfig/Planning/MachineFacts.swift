@@ -24,6 +24,9 @@ package struct MachineFacts: Equatable, Sendable {
     package var rotatedCA: RotatedCA?
     /// An earlier `coreos.etcd2` configured a cluster.
     package var isInEtcdCluster = false
+    /// The lines of network.conf, and in a rollback those that were in force with its generation.
+    package var networkSettings: [String] = []
+    package var restoredNetworkSettings: [String]?
     /// Joining has completed.
     package var hasJoined = false
 

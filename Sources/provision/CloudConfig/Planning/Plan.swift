@@ -95,6 +95,7 @@ package struct Plan: Equatable, Sendable {
         let keys = SSHKeyPlan(config, for: machine)
         (sshEntries, entries) = (keys.entries, keys.entries)
         diagnostics += keys.diagnostics
+        addNetworkFile(config, machine)
         addFiles(config.files, machine)
         entries += config.units.flatMap(Plan.entries)
         addSystemFiles(config, machine)

@@ -66,7 +66,7 @@ extension Reader {
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
-        readNetwork(martlet, flannel: coreos["flannel"], config)
+        readNetwork(martlet, flannel: coreos["flannel"], into: &config)
         readRegistries(martlet["registries"], units: config.units)
         readCommands(top, scripts: data.scripts, units: config.units)
         addGenerated(to: &config)

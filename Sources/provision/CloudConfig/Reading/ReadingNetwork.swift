@@ -5,16 +5,13 @@ internal import YAML
 /// Reads `martlet.network` and `martlet.firewall`. They have a file of their own, which earlier
 /// releases do not read.
 extension Reader {
-    mutating func readNetwork(_ martlet: [String: YAML], flannel: YAML?, _ config: CloudConfig) {
+    mutating func readNetwork(
+        _ martlet: [String: YAML], flannel: YAML?, into config: inout CloudConfig
+    ) {
         let flanneld = config.units.first { $0.name == "flanneld.service" }
-        let network =
+        config.network =
             martlet["network"].map { networkLines($0) } ?? flannelLines(flannel, flanneld)
-        let lines = network + (martlet["firewall"].map { firewallLines($0, config) } ?? [])
-        guard !lines.isEmpty else { return }
-        let line = (martlet["network"] ?? martlet["firewall"] ?? flannel)?.line ?? flanneld?.line
-        generate(
-            ContainerNetwork.configFile, [DaemonSettings.header] + lines, line: line ?? 0,
-            daemon: ContainerNetwork.unit)
+        if let value = martlet["firewall"] { config.firewall = firewallLines(value, config) }
     }
 
     /// A feature is turned on by `true` or by its settings. Nil if it is off.
@@ -40,10 +37,10 @@ extension Reader {
     }
 
     /// flannel took its range from etcd, where a drop-in usually puts it.
-    private mutating func flannelLines(_ section: YAML?, _ unit: CloudConfig.Unit?) -> [String] {
+    private mutating func flannelLines(_ section: YAML?, _ unit: CloudConfig.Unit?) -> [String]? {
         guard let line = section?.line ?? unit?.line, unit?.content == nil, unit?.isMasked != true,
             unit?.command != .stop
-        else { return [] }
+        else { return nil }
         note(line, "flannel's successor, the container network, is turned on")
         let words = (unit?.dropIns ?? []).flatMap { dropIn in
             dropIn.content.split { $0.isWhitespace || "\"'\\:{},".contains($0) }
@@ -69,9 +66,7 @@ extension Reader {
                 "without 'martlet.cluster' the firewall lets no new machine join; add 'all from "
                     + "RANGE' to 'open', with the machines' network")
         }
-        return ["firewall = yes"]
-            + (config.cluster?.role == .member ? ["firewall-member = yes"] : [])
-            + openings.map { "firewall-open = \($0)" }
+        return ["firewall = yes"] + openings.map { "firewall-open = \($0)" }
     }
 
     private mutating func opening(_ item: YAML) -> FirewallOpening? {

@@ -23,6 +23,8 @@ package struct History: Equatable, Sendable {
     package var fallback: Int?
     /// The store options that were in force with each generation, as of when it was left.
     package var storeOptions: [Int: [String]] = [:]
+    /// The same for the lines of network.conf, if there were any.
+    package var networkSettings: [Int: [String]] = [:]
     /// The generations that led to the current one, oldest first. A rollback walks it backwards.
     private var chain: [Int] = []
     /// During a trial: `chain` as it was before.
@@ -55,7 +57,7 @@ package struct History: Equatable, Sendable {
         let dropped = (others.filter { !chain.contains($0) } + others.filter(chain.contains))
             .prefix(max(0, generations.count - Limits.generations))
         generations.removeAll { dropped.contains($0.number) }
-        for number in dropped { storeOptions[number] = nil }
+        for number in dropped { (storeOptions[number], networkSettings[number]) = (nil, nil) }
         return Array(dropped)
     }
 
@@ -117,8 +119,11 @@ package struct History: Equatable, Sendable {
                 .init("failed", .bool($0.hasFailed)),
             ])
         }
-        let options = storeOptions.sorted { $0.key < $1.key }.map {
-            JSON.Member("\($0)", .array($1.map(JSON.string)))
+        let byGeneration = { (lists: [Int: [String]]) in
+            JSON.object(
+                lists.sorted { $0.key < $1.key }.map {
+                    JSON.Member("\($0)", .array($1.map(JSON.string)))
+                })
         }
         return .object([
             .init("version", .integer(History.formatVersion)),
@@ -127,7 +132,8 @@ package struct History: Equatable, Sendable {
             .init("generations", .array(rows)),
             .init("chain", .array(chain.map { .integer(Int64($0)) })),
             .init("fallback_chain", .array(fallbackChain.map { .integer(Int64($0)) })),
-            .init("store_options", .object(options)),
+            .init("store_options", byGeneration(storeOptions)),
+            .init("network_settings", byGeneration(networkSettings)),
         ])
     }
 
@@ -150,9 +156,13 @@ package struct History: Equatable, Sendable {
         }
         chain = readChain("chain", current)
         fallbackChain = readChain("fallback_chain", fallback ?? 0)
-        for member in json["store_options"]?.members ?? [] {
-            guard let generation = Int(member.name) else { continue }
-            storeOptions[generation] = member.value.items?.compactMap(\.text)
+        for (key, lists) in [
+            ("store_options", \History.storeOptions), ("network_settings", \.networkSettings),
+        ] {
+            for member in json[key]?.members ?? [] {
+                guard let generation = Int(member.name) else { continue }
+                self[keyPath: lists][generation] = member.value.items?.compactMap(\.text)
+            }
         }
     }
 }
