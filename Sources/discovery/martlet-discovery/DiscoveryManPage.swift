@@ -74,6 +74,11 @@ enum DiscoveryManPage {
         "Files",
         terms: [
             ("/etc/martlet/discovery.conf", "The config file; with --templates, templates.conf."),
+            ("/etc/martlet/network.conf", "The config file with --network."),
+            (
+                "/var/lib/martlet/network",
+                "The WireGuard key, and the records for a start without the store."
+            ),
             ("/etc/martlet/cluster.conf", "The store endpoints and the certificate; see --store."),
             ("/run/martlet/store.sock", "The default store endpoint."),
             ("/run/martlet/discovery.sock", "The registration API; see --socket."),

@@ -126,7 +126,9 @@ package struct Quadlet {
     /// The host ports that only `[X-Service]` implies.
     var optionalPorts: [UInt16] {
         guard takesFixedAddress, file.value("X-Martlet", "Ports") == nil else { return [] }
-        return servicePorts.filter { !$0.isPublished }.compactMap(\.host)
+        // Health= checks a port of the machine.
+        let checked = file.value("X-Martlet", "Health").flatMap { try? HealthPolicy($0) }?.port
+        return servicePorts.filter { !$0.isPublished && $0.host != checked }.compactMap(\.host)
     }
 
     /// The image, unless it is not to be pulled or is only known when the unit starts.
