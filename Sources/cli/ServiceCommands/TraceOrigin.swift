@@ -3,6 +3,7 @@ internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import Daemon
+internal import EventLoop
 internal import Glibc
 internal import NetworkModel
 internal import UnitFiles

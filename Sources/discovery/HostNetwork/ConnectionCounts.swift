@@ -1,6 +1,7 @@
 internal import Balance
 internal import Base
 internal import NetworkModel
+internal import Wire
 
 /// Finds the services to which most connections fail, as routes do. The kernel counts the first packet
 /// of each TCP connection to a service's address, and its answer.

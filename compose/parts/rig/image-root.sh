@@ -48,7 +48,7 @@ reset_network() {
     nft flush ruleset
     ip -brief link | while read -r link _; do
         link=${link%@*}
-        [[ $link == lo || $link == eth0 ]] || ip link delete "$link" 2>/dev/null || true
+        [[ $link == lo || $link == eth* ]] || ip link delete "$link" 2>/dev/null || true
     done
 }
 

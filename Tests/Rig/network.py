@@ -1,0 +1,244 @@
+"""The container network and the firewall, on the member n1 and the worker n2. The tests run in order."""
+
+import base64
+import sys
+
+from application import SETTINGS
+from container_images import PROBE, fetch, push, save, serve_registry
+from image_nodes import main, node, rig, slow, until
+from network_checks import (
+    DAEMON,
+    await_health,
+    await_page,
+    capture,
+    failed_step,
+    from_outside,
+    get,
+    listed_ports,
+    problems,
+    roll_out,
+    rule,
+    scan,
+    server,
+)
+from nodes import throughout
+from releases import FOLDER, cluster, martlet, query, sh
+from web_traffic import conditions
+
+POD = f"""\
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{name: pod, namespace: staging}}
+spec:
+  selector: {{matchLabels: {{app: pod}}}}
+  template:
+    metadata: {{labels: {{app: pod}}}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: pod
+          image: {PROBE}
+          command: [sh, -c, "echo $IP >/app/index.html; httpd -p 8081 -h /app; httpd -f -p 8080 -h /app"]
+          env: [{{name: IP, valueFrom: {{fieldRef: {{fieldPath: status.podIP}}}}}}]
+---
+apiVersion: v1
+kind: Service
+metadata: {{name: api, namespace: staging}}
+spec:
+  selector: {{app: pod}}
+  ports: [{{name: a, port: 90, targetPort: 8080}}, {{name: b, port: 91, targetPort: 8081}}]
+"""
+
+
+def setup():
+    cluster(1, workers=1, settings=SETTINGS)
+    serve_registry()
+    push("cases/probe:1")
+    database = server("db", "production", "n2", "Meta.Route=127.1.0.2:8080")
+    martlet("unit", "start", "--no-block", database, server("app", "app", "n1", "[X-Martlet]\nPublic=80"))
+    martlet("unit", "start", "--namespace=staging", server("db", "staging", "n2"))
+    await_page("n1", "app", "db", "production")
+
+
+def instance(service):
+    return until(f"'{service}' has an instance", lambda: query("service", "show", service)["instances"])[0]
+
+
+def test_containers_reach_each_other_by_name_on_any_port_and_encrypted():
+    with capture("host 10.99.0.1 and host 10.99.0.2") as packets:
+        for url in ("db", "db:81", "db.service.martlet", "db.route.martlet:8080", "n2.db.default.svc.martlet"):
+            assert get("n1", "app", url) == "production", url
+        assert fetch("n1", "db.svc.martlet") == "production"
+    assert packets.stat().st_size > 5000 and b"production" not in packets.read_bytes()
+    assert get("n1", "app", "db/cgi-bin/peer") == instance("app")["container_address"]
+
+
+def test_namespaces_share_no_service():
+    await_page("n2", "staging_db", "db", "staging")
+    assert [get("n2", "db", name) for name in ("db", "db", "db.staging")] == ["production", "production", "staging"]
+    assert get("n2", "staging_db", "app") == "" and get("n2", "staging_db", "app.default") == "app"
+    twin = server("db", "test", more="Meta.Route=127.1.0.2:8080")
+    assert "belongs to 'db.service'" in martlet("unit", "start", "--namespace=test", twin, code=1).stderr
+
+
+def test_a_service_without_an_instance_has_its_name_and_refuses_connections():
+    martlet("unit", "submit", server("notes", "notes", more="Meta.Route=127.1.0.3:8080"))
+    service = until("it is listed", lambda: query("service", "show", "notes"))
+    assert service["instances"] == [] and failed_step("notes") == "instance"
+    assert service["address"] in sh("n2", "martlet dns resolve notes.svc.martlet")
+    assert "127.1.0.3" in sh("n2", "martlet dns resolve notes.route.martlet")
+    assert "refused" in node("n2", "podman", "exec", "db", "wget", "notes", check=False).stderr
+
+
+def test_only_the_listed_ports_are_open():
+    published = instance("db")["port"]
+    for name, expected in (("n1", [22, 80, 2380, 2385, 2386, 2390]), ("n2", [22])):
+        found = scan(f"10.99.0.{name[1]}", f"1-5000,{published}")
+        assert found == listed_ports(name) == {f"{port}/tcp" for port in expected}, found
+    assert from_outside("10.99.0.1") == "app" and fetch("n1", f"10.99.0.2:{published}") == "production"
+    rig("outside", "ip", "route", "add", "10.24.0.0/13", "via", "10.99.0.1")
+    for address in (query("service", "show", "db")["address"], instance("app")["container_address"]):
+        assert from_outside(address) == ""
+
+
+def test_only_root_reaches_the_metadata_service():
+    """The stand-in is on the rig's own bridge, beyond which nothing is routed."""
+    address, url = "169.254.169.254", "169.254.169.254/user-data"
+    save("user-data", "key")
+    rig("outside", "ip", "address", "add", address, "dev", "br0")
+    rig("spawn", sys.executable, "-m", "http.server", "--bind", address, "--directory", FOLDER, "80")
+    until("root reads it", lambda: fetch("n1", url) == "key")
+    assert node("n1", "runuser", "-u", "core", "--", "curl", "-s", url, check=False).returncode == 7
+    assert get("n1", "app", url) == ""
+
+
+def test_a_trace_names_the_step_that_fails():
+    assert failed_step("db") is None and failed_step("db", "--from=app") is None
+    assert "reachable" in sh("n2", "martlet trace app")
+    assert failed_step("app", "--from=staging:db") == "dns"
+    with rule("n2", "forward", "tcp dport 80 reject with tcp reset"):
+        assert failed_step("db", "--from=app") == "firewall"
+
+
+def test_names_resolve_on_a_network_of_ones_own():
+    sh("n1", f"docker network create back; docker run -d --name till --network back {PROBE} httpd -f -h /app")
+    script = "wget -qO- till/version && wget -qO- db && wget -qO- db.service.martlet"
+    assert sh("n1", f"docker run --rm --network back {PROBE} sh -c '{script}'").split() == ["production"] * 2
+    sh("n1", "docker rm -f till")
+
+
+def test_an_imported_service_has_all_its_ports_at_one_address():
+    martlet("unit", "import", "-f", save("pod.yaml", POD))
+    for url in ("api:90", "api.staging.svc.cluster.local:91", "pod-1.api:8080"):
+        await_page("n2", "staging_db", url, instance("staging_api")["container_address"])
+
+
+def test_a_connection_survives_the_restart_of_every_daemon():
+    client = "(echo GET / HTTP/1.0; until [ -e /go ]; do usleep 99999; done; echo; usleep 999999) | nc db 80 >/page"
+    sh("n1", f"podman exec --detach app sh -c '{client}'")
+    until("it is connected", lambda: "ESTABLISHED" in sh("n1", "podman exec app netstat -tn"))
+    with rule("n1", "input", "counter"):
+        for name in ("n2", "n1"):
+            sh(name, f"systemctl restart martlet.target; systemctl start {DAEMON}")
+    until("it is answered", lambda: "production" in sh("n1", "podman exec app sh -c 'touch /go; cat /page'"))
+
+
+@slow
+def test_port_53_can_be_published():
+    martlet("run", PROBE, "--name=dns", "--port=53", "--public=53", "--", "httpd", "-f", "-p", "53", "-h", "/bin")
+    until("it is public", lambda: "eval" in from_outside(f"{instance('dns')['address']}:53/printenv"))
+    martlet("unit", "destroy", "--yes", "dns@")
+
+
+@slow
+def test_units_without_an_address_of_their_own_are_reached_through_the_tunnel():
+    place = "Drain=0\nCheckInterval=1s\n[X-Fleet]\nMachineID=n2\n"
+    docker = f"ExecStart=/usr/bin/docker run --init --rm -p 7001:80 {PROBE} httpd -f -h /bin\n[X-Service]\nPort=7001"
+    plain = "ExecStart=ncat -kl 10.99.0.2 7002 -c 'echo HTTP/1.0 200 OK; echo; echo eval'\n[X-Service]\nPort=7002"
+    for name, text, port in (("legacy", docker, 80), ("plain", plain, 7002)):
+        martlet("unit", "start", save(f"{name}.service", f"[Service]\n{text}\n{place}"))
+        with capture("host 10.99.0.1 and host 10.99.0.2") as packets:
+            for client in (("n1", "app"), ("n2", "db")):
+                until(f"{client} reaches it", lambda c=client, url=f"{name}:{port}/printenv": "eval" in get(*c, url))
+        assert b"printenv" not in packets.read_bytes()
+        martlet("unit", "destroy", "--yes", name)
+
+
+@slow
+def test_broken_paths_are_problems():
+    for hook, text, kind, step in (
+        ("input", "udp dport 2384 drop", "tunnel-down", "tunnel"),
+        ("input", "udp dport 2384 meta length > 1300 drop", "large-packets-dropped", "tunnel"),
+        ("forward", "tcp dport 80 reject with tcp reset", "service-unreachable", "firewall"),
+    ):
+        await_health()
+        with rule("n2", hook, text):
+            until(f"'{kind}' is a problem", lambda k=kind: get("n1", "app", "db") is not None and k in problems())
+            assert failed_step("db") == step
+    await_health()
+
+
+@slow
+def test_the_mtu_follows_the_uplink_and_flushed_rules_come_back():
+    sh("n2", "ip link set eth0 mtu 1400; nft delete table ip martlet-network; nft delete table inet martlet-firewall")
+    until("the other machine follows", lambda: sh("n1", "cat /sys/class/net/martlet0/mtu") == "1320")
+    await_page("n2", "db", "app", "app")
+    assert scan("10.99.0.2", "22,2385") == {"22/tcp"}
+
+
+@slow
+def test_it_works_while_a_machines_daemons_are_down():
+    sh("n2", f"systemctl stop martlet-discovery.socket martlet-discovery {DAEMON}")
+    until("its instances have expired", lambda: conditions("db") == [])
+    throughout("the database answers", lambda: get("n1", "app", "db") == "production", 8)
+    sh("n2", "systemctl start martlet.target")
+    await_health()
+
+
+@slow
+def test_it_works_after_a_reboot_without_the_store():
+    sh("n1", "systemctl stop martlet-provision martlet-store.socket martlet-store@n1")
+    rig("crash", "n2")
+    rig("start", "n2")
+    await_page("n1", "app", "db", "production")
+    await_page("n2", "db", "app", "app")
+    await_page("n2", "staging_db", "db", "staging")
+    assert scan("10.99.0.2", "22,2385") == {"22/tcp"}
+    sh("n1", "systemctl start martlet.target")
+    await_health()
+
+
+@slow
+def test_a_worker_cannot_write_the_plan():
+    for key in ("plan/peers/n2", "machines/n1"):
+        encoded = base64.b64encode(f"\0network/{key}".encode()).decode()
+        done = node("n2", "martlet", "store", "put", "--base64", encoded, "AA==", check=False)
+        assert done.returncode == 1 and "permi" in done.stderr, done.stderr
+
+
+@slow
+def test_the_cloud_config_opens_ports_and_limits_sources():
+    roll_out("firewall: {open: [2387 from 10.99.0.254, 22 from 192.0.2.0/24, 80 from 2001:db8::/32]}")
+    assert scan("10.99.0.1", "22,80,2387,2390") == {"2387/tcp", "2390/tcp"}
+    assert "192.0.2.0/24" in martlet("firewall").stdout and get("n1", "app", "db") == "production"
+
+
+@slow
+def test_turning_both_off_and_on_keeps_routes_working():
+    roll_out("{network: false, firewall: false}")
+    assert "martlet-net" not in sh("n2", "nft list tables") and scan("10.99.0.2", "2385") == {"2385/tcp"}
+    await_page("n1", "app", "db.route.martlet:8080", "production")
+    await_health()
+    assert "overlaps 10.99.0.0/24 on 'eth0'" in roll_out("network: {range: 10.99.0.0/16}", code=1).stderr
+    sh("n2", "systemctl mask --now rig-wireguard")
+    if node("n2", "ip", "link", "add", "trial", "type", "wireguard", check=False).returncode != 0:
+        assert "the kernel has no WireGuard" in roll_out("network: true", code=1).stderr
+    sh("n2", "systemctl unmask rig-wireguard; [ ! -e /etc/martlet/network.conf ]")
+    await_health()
+    roll_out("{network: true, firewall: true}")
+    await_page("n1", "app", "db", "production")
+    await_health()
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)
