@@ -195,7 +195,7 @@ let package = Package(
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
                 "UnitFiles", "Wire", "Base",
             ]),
-        library("cluster/Tunnels", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
+        library("cluster/Tunnels", ["Client", "RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library(
             "cluster/UserOperations",
@@ -484,7 +484,7 @@ let package = Package(
             "PlansTests",
             ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("ProblemsTests", ["Problems", "ClusterModel", "Prometheus", "Wire", "Base"]),
-        tests("TunnelsTests", ["Tunnels", "EventLoop", "Wire", "Base"]),
+        tests("TunnelsTests", ["Tunnels", "Client", "EventLoop", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),

@@ -35,7 +35,7 @@ UNIT = """\
 [Service]
 ExecStart=/bin/sh -c 'echo hello from the worker; exec sleep infinity'
 [X-Fleet]
-MachineMetadata=hostname=n4
+MachineID=n4
 """
 
 

@@ -1,4 +1,5 @@
 internal import Base
+internal import Client
 package import EventLoop
 package import Wire
 

@@ -11,7 +11,7 @@
 /// - Only at a configured host may a member's certificate lack the dialled address.
 /// - The cluster's own machines never use a relay, so it hides no partition from them.
 ///
-/// Imports: `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: the store's client, files.
+/// Imports: `Client`, `RPC`, `EventLoop`, `TLS`, `Wire`, `Base`. Never: store calls, files.
 package import TLS
 
 extension Certificate {

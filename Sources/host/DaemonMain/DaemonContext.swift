@@ -62,7 +62,8 @@ package final class DaemonContext {
             on: loop, settings.endpoints, software: software, keyring: keyring, transport: transport
         )
         self.client = client
-        endpointSync = client.syncEndpoints { [log] in log.warning($0) }
+        // Another transport may reach the members at addresses that they do not list.
+        endpointSync = client.syncEndpoints { [log] in if transport == nil { log.warning($0) } }
         endpointSync?.onFailoverAvailable = { [log] in
             log.info("can fail over to the other store members if the local one is down")
         }
