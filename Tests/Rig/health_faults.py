@@ -148,12 +148,15 @@ def certificates():
 
 
 def addresses():
-    """An address with a smaller scope comes first, as that of a NAT interface does."""
+    """Two schedulers are told to listen on one address."""
     restart = "systemctl restart martlet-scheduler"
+    config = "/etc/martlet/scheduler.conf"
 
     def begin():
         for name in ("n2", "n3"):
+            sh(name, f"echo 'listen = 192.0.2.1:2385' >>{config}")
             sh(name, f"ip address add 192.0.2.1 dev eth0 scope link; {restart}; ip address del 192.0.2.1/32 dev eth0")
+            sh(name, f"sed -i '$d' {config}")
 
     return [Fault("address/192.0.2.1", "'n3'", begin, lambda: [sh(name, restart) for name in ("n2", "n3")])]
 
@@ -176,8 +179,8 @@ def broken_route():
     """A web instance cannot reach the database's port, which still passes the checks of its own machine."""
     home = machine_of("db.service")
     caller = next(name for name in (machine_of(f"web@{number}.service") for number in (1, 2, 3)) if name != home)
-    rule = f"tcp dport {query('service', 'show', 'db')['instances'][0]['port']} reject with tcp reset"
-    block = f"nft 'table inet fault {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}'"
+    rule = "tcp dport 5432 reject with tcp reset"
+    block = f"nft 'table inet fault {{ chain forward {{ type filter hook forward priority 0; {rule}; }}; }}'"
     return [shell_fault("route/db", f"fail on '{caller}'", caller, block, "nft delete table inet fault")]
 
 

@@ -4,6 +4,7 @@ package import Base
 internal import Daemon
 package import DaemonMain
 package import EventLoop
+package import HostNetwork
 package import Offers
 
 package struct Flags: ParsableArguments {
@@ -41,7 +42,7 @@ package struct Flags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The address at which other machines reach this machine's services. Default: "
-                + "its first non-loopback address.", valueName: "address"))
+                + "the machine's address.", valueName: "address"))
     var address: String?
 
     @Option(
@@ -111,6 +112,14 @@ package struct Flags: ParsableArguments {
             valueName: "directory"))
     package var templates: String?
 
+    @Flag(
+        help: ArgumentHelp(
+            "Set up the container network and the firewall from /etc/martlet/network.conf, "
+                + "instead of serving the APIs, DNS and routes."))
+    package var network = false
+
+    @OptionGroup var networkFlags: NetworkFlags
+
     package init() {}
 }
 
@@ -151,7 +160,10 @@ package struct Options {
     package var listen: [Address]
     package var isUsual: Bool
     package var dns: DNSOptions
+    package var network: NetworkSettings
     package var host: Host
+    /// False if --address has fixed it.
+    package var followsAddress: Bool
     package var socket: String
     package var legacyFormats: [LegacyRecordFormat]
     package var routes: [Frontend]
@@ -168,9 +180,9 @@ package struct Options {
 
     /// With the defaults of this machine.
     package init(_ flags: Flags) throws {
+        let store = try flags.store.settings()
         try self.init(
-            flags, store: try flags.store.settings(), hostName: ThisMachine.name,
-            hostAddress: ThisMachine.addresses.first)
+            flags, store: store, hostName: ThisMachine.name, hostAddress: store.machineAddress)
     }
 
     init(_ flags: Flags, store: StoreSettings, hostName: String, hostAddress: String?) throws {
@@ -187,10 +199,12 @@ package struct Options {
         }
         listen = isUsual ? Options.usual : try flags.listen.map { try Address(flag: $0) }
         dns = try DNSOptions(flags.dns)
+        network = try flags.networkFlags.settings()
         socket = flags.socket ?? Options.socket
         legacyFormats =
             (flags.registrator.map { [.registrator(prefix: $0)] } ?? [])
             + (flags.skydns.map { [.skydns(domain: $0)] } ?? [])
+        followsAddress = flags.address == nil
         host = Host(
             machine: flags.machine ?? hostName,
             address: flags.address ?? hostAddress ?? "127.0.0.1",

@@ -15,6 +15,7 @@ final class ServiceRegistrar {
     private let feed: CatalogFeed
     private let publisher: LeasedRecords
     private let prober: Prober
+    private let instancesFile: LocalInstancesFile
     private var services: LocalServices
     private var node: NodeRecord
     private var timer: Timer?
@@ -28,7 +29,7 @@ final class ServiceRegistrar {
     private var isWaitingFor: Set<String> = ["units", "requests", "records", "name"]
     /// Called once the initial state of local and remote services has been loaded.
     var onLoaded: (() -> Void)?
-    private let leaseOwner: LeaseOwner
+    private let leaseOwner: OwnLeases
     private var hasNameConflict = false
     /// Units that are draining before they stop.
     private var drains: [PendingDrain] = []
@@ -51,7 +52,7 @@ final class ServiceRegistrar {
         node = NodeRecord(
             name: host.machine, addresses: [host.address], zone: host.zone,
             imports: options.legacyFormats.map(\.importName))
-        let seal = LeaseOwner("\(ThisMachine.id) \(host.address) \(options.socket)")
+        let seal = OwnLeases(address: host.address, socket: options.socket)
         self.leaseOwner = seal
         publisher = LeasedRecords(
             client, leaseID: { seal.lease(Loop.seed()) },
@@ -63,6 +64,7 @@ final class ServiceRegistrar {
                     "cannot publish this machine's services to the store: \(why); retrying")
             })
         prober = Prober(on: loop, agent: "martlet-discovery/\(Options.version)")
+        instancesFile = LocalInstancesFile(on: loop)
         legacyBridges = options.legacyFormats.map { LegacyRecordBridge(client, feed, $0, log) }
         services = LocalServices(
             host, generator: SeededGenerator(seed: Loop.seed(), name: "offers"))
@@ -88,6 +90,16 @@ final class ServiceRegistrar {
         guard names != node.unreachable else { return }
         node.unreachable = names
         publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
+    }
+
+    /// The records get a new lease, which the next run at this address recognises as its own.
+    func move(to address: String) {
+        leaseOwner.move(to: address)
+        publisher.suspend()
+        node.addresses[0] = address
+        publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
+        change { offers, _, wall in offers.move(to: address, wall: wall) }
+        if isWaitingFor.isEmpty, !hasNameConflict { publisher.resume() }
     }
 
     private func open(_ socket: String, _ client: Client) {
@@ -129,6 +141,7 @@ final class ServiceRegistrar {
                 for desk in legacyBridges { desk.export(instance) }
             }
             let name = String(change.id.prefix { $0 != "/" })
+            instancesFile.set(change.id, change.instance)
             feed.set(change.id, of: name, change.instance)
             publisher.set(SystemKeys.services + Array(change.id.utf8), change.instance?.encoded)
             log.debug("'\(change.id)' is \(change.instance.map { "\($0.condition)" } ?? "removed")")
@@ -214,6 +227,7 @@ final class ServiceRegistrar {
         for id in previousRecords.sorted() { publisher.found(SystemKeys.services + Array(id.utf8)) }
         previousRecords = []
         publisher.resume()
+        instancesFile.begin()
         onLoaded?()
     }
 
@@ -272,6 +286,7 @@ final class ServiceRegistrar {
     }
 
     func close() {
+        instancesFile.close()
         api?.close()
         for desk in legacyBridges { desk.close() }
         units?.close()

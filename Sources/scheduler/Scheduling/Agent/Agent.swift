@@ -76,11 +76,17 @@ package struct Agent: Core {
             }
             reconciler.looked(unit, health, at: now)
             planSoon()
+        case .network(let isReady):
+            record.hasNetwork = isReady
+            effects.append(.publish(registration.key, record.encoded))
         case .load(let load):
             record.load = MachineLoad(load)
             effects.append(.publish(registration.key, record.encoded))
         case .volumes(let inventory):
             record.inventory = inventory
+            effects.append(.publish(registration.key, record.encoded))
+        case .moved(let address, let listen):
+            (record.address, record.listen) = (address, listen)
             effects.append(.publish(registration.key, record.encoded))
         case .machineHealth(let health):
             record.health = health

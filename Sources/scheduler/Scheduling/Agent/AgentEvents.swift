@@ -10,9 +10,12 @@ extension Agent {
         case file(FileOperation, FileResult)
         case image(ImageEvent)
         case health(String, Reconciler.Health)
+        case network(isReady: Bool)
         case load(Machine.Load)
         case volumes(VolumeInventory)
         case machineHealth(MachineHealth)
+        /// The machine has another address.
+        case moved(address: String, listen: String)
     }
 
     package enum Effect: Equatable, Sendable {

@@ -2,6 +2,7 @@ import Base
 import Client
 import Daemon
 import EventLoop
+import NetworkModel
 import SystemdBus
 import Wire
 
@@ -12,13 +13,14 @@ import Wire
 /// condition of the other daemons' units, and `martlet machine reset --local --new-name` removes it.
 final class CopiedDisk {
     private let client: Client
-    private let options: Options
+    private var options: Options
     private let conflict: LeasedRecords
 
     private static let probeTimeout = Instant.Span.seconds(5)
     private static let daemons = [
         "martlet-store.socket", "martlet-store@*.service", "martlet-discovery.socket",
         "martlet-discovery.service", "martlet-provision.service", "martlet-update.service",
+        ContainerNetwork.unit,
     ]
 
     init(_ client: Client, _ options: Options) {
@@ -74,6 +76,8 @@ final class CopiedDisk {
             }
         }
     }
+
+    func move(to address: String) { options.record.address = address }
 
     func close() { conflict.close() }
 }
