@@ -116,7 +116,8 @@ import Testing
             "health", "status", "top", "events", "dashboard", "webhook", "support-bundle",
             "cluster", "machine",
             "backup",
-            "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace", "store",
+            "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace",
+            "firewall", "store",
             "keys", "provision", "install", "cert",
             "token", "update", "update-server", "release",
         ]

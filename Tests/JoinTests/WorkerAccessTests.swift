@@ -30,7 +30,7 @@ import Wire
                 "readWrite machines/w1", "readWrite nodes/w1", "readWrite reboots/w1",
                 "readWrite updates/machines/w1", "readWrite provision/machines/w1",
                 "readWrite provision/reports/w1", "readWrite health/conflicts/w1",
-                "readWrite trust/machines/w1",
+                "readWrite trust/machines/w1", "readWrite network/machines/w1",
                 "readWrite wishes/w1/*", "readWrite requests/w1/*", "readWrite calls/shell/w1/*",
                 "read provision/requests/w1", "read secrets/.cloud-config.w1",
                 "read updates/*", "read work/w1/*",

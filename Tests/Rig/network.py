@@ -131,6 +131,7 @@ def test_an_imported_service_has_all_its_ports_at_one_address():
     martlet("unit", "import", "-f", save("pod.yaml", POD))
     for url in ("api:90", "api.staging.svc.cluster.local:91", "pod-1.api:8080"):
         await_page("n2", "staging_db", url, instance("staging_api")["container_address"])
+    martlet("unit", "destroy", "--yes", "--no-block", "staging:pod@")
 
 
 def test_a_connection_survives_the_restart_of_every_daemon():
@@ -140,6 +141,7 @@ def test_a_connection_survives_the_restart_of_every_daemon():
     with rule("n1", "input", "counter"):
         for name in ("n2", "n1"):
             sh(name, f"systemctl restart martlet.target; systemctl start {DAEMON}")
+    assert "nameserver" in sh("n1", "cat /etc/resolv.conf")
     until("it is answered", lambda: "production" in sh("n1", "podman exec app sh -c 'touch /go; cat /page'"))
 
 

@@ -225,9 +225,9 @@ private struct Trace {
                         ])
                     })
             ),
-            ("connected", .bool(isConnected)),
             ("steps", .array((path?.trace.steps ?? []).map(Trace.json))),
             ("failed_step", path?.trace.failure.map { .string($0.kind.rawValue) } ?? .null),
+            ("connected", .bool(isConnected)),
         ])
     }
 

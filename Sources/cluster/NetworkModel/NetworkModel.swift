@@ -32,7 +32,7 @@ package enum ContainerNetwork {
     /// Discovery writes this machine's instances here, as `SavedRecords`.
     package static let localInstancesFile = "/run/martlet/instances"
     /// The network's daemon lists the services here to which most connections fail. Discovery publishes them.
-    package static let unreachableFile = "/run/martlet-network/unreachable"
+    package static let unreachableFile = "/run/martlet-container-network/unreachable"
     /// The scheduler writes each unit's `Public=` to a file with the unit's name.
     package static let publicPortsFolder = "/run/systemd/martlet/public"
     /// The image's OCI hook describes each container in a file that is named by its address.

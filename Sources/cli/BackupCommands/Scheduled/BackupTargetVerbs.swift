@@ -3,6 +3,7 @@ internal import Backups
 internal import Base
 internal import Client
 internal import ClusterModel
+internal import ClusterQueries
 package import CommandBase
 internal import ObjectStorage
 internal import TLS

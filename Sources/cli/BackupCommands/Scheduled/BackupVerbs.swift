@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Backups
 internal import Base
 internal import ClusterModel
+internal import ClusterQueries
 package import CommandBase
 internal import Daemon
 internal import EventLoop

@@ -13,9 +13,12 @@ extension CommandContext {
             .map(StoredUnitSpec.init)
     }
 
-    func storedUnits() throws(CommandError) -> [String: StoredUnitSpec] {
+    func storedUnits(ofAllNamespaces: Bool = false) throws(CommandError) -> [String: StoredUnitSpec]
+    {
         var known: [String: StoredUnitSpec] = [:]
-        try scan(RecordKind.units.prefix(of: namespace)!, "read the unit files") { pair in
+        try scan(
+            RecordKind.units.prefix(of: ofAllNamespaces ? nil : namespace)!, "read the unit files"
+        ) { pair in
             let name = String(decoding: pair.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
             known[name] = StoredUnitSpec(pair)
         }
@@ -36,10 +39,11 @@ extension CommandContext {
         throw CommandError(.notStored(name, try clusterSnapshot(of: try scope(of: [name]))))
     }
 
-    func checkPorts(in changes: [UnitChange], stored: () -> [String: StoredUnitSpec])
-        throws(CommandError)
-    {
-        let (warnings, refusal) = UnitChange.portConflicts(in: changes, stored: stored)
+    /// A user who is limited to one namespace cannot read the others.
+    func checkPorts(in changes: [UnitChange]) throws(CommandError) {
+        let (warnings, refusal) = UnitChange.portConflicts(in: changes) {
+            (try? storedUnits(ofAllNamespaces: true)) ?? (try? storedUnits()) ?? [:]
+        }
         if let refusal { throw .failed(refusal) }
         for warning in warnings { note("warning: \(warning)") }
     }

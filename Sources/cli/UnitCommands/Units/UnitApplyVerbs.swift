@@ -204,7 +204,7 @@ extension CommandContext {
             try admit(draft, count: old?.spec.count ?? 0)
             changes.append(.applying(draft.text, to: draft.name, stored: old))
         }
-        try checkPorts(in: changes) { known }
+        try checkPorts(in: changes)
         return changes
     }
 

@@ -154,7 +154,7 @@ extension CommandContext {
                 own = own.map { $0.restartingIfExited(in: view) }
             }
             changes = own + inherited
-            try checkPorts(in: changes) { (try? storedUnits()) ?? [:] }
+            try checkPorts(in: changes)
             return own.map(\.write)
         }
         guard target == .inactive || options.noBlock else {

@@ -26,7 +26,7 @@ final class NetworkKernel {
     /// Not the daemon's: nothing else may run while a change is half applied.
     private let loop = Loop()
 
-    private static let inputFile = "/run/martlet-network/input"
+    private static let inputFile = "/run/martlet-container-network/input"
     private static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
     private static let timeout = Instant.Span.seconds(20)
 

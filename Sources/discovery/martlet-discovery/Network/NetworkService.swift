@@ -55,6 +55,8 @@ final class NetworkService: Service {
 
     private func follow(_ store: StoreSettings) throws {
         let client = context.connect(store, keyring: try context.keyring(store))
+        // This renews the connections to the store. The address itself comes with the plan.
+        context.followAddress(store, from: store.machineAddress ?? "") { _ in }
         publisher = StatusPublisher(client, machine: network.machine, context.log)
         replicas = NetworkRecords.prefixes.map { prefix in
             client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
