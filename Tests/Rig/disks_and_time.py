@@ -51,6 +51,8 @@ def boot_copy(original, copy):
     subprocess.run(["cp", "-a", source, target], check=True)
     rig("start", original)
     until(f"{original} is back", lambda: is_active(original, "martlet-scheduler") and original in addresses())
+    # The record may still be that of its previous boot. The unit starts only once it has registered again.
+    until(f"{original} runs its unit", lambda: is_active(original, UNITS[original]))
     await_health()
     rig("start", copy)
 
