@@ -92,7 +92,7 @@ def test_a_service_without_an_instance_has_its_name_and_refuses_connections():
 
 def test_only_the_listed_ports_are_open():
     published = instance("db")["port"]
-    for name, expected in (("n1", [22, 80, 2380, 2385, 2386, 2390]), ("n2", [22])):
+    for name, expected in (("n1", [22, 80, 2380, 2385, 2386, 2387, 2390]), ("n2", [22])):
         found = scan(f"10.99.0.{name[1]}", f"1-5000,{published}")
         assert found == listed_ports(name) == {f"{port}/tcp" for port in expected}, found
     assert from_outside("10.99.0.1") == "app" and fetch("n1", f"10.99.0.2:{published}") == "production"

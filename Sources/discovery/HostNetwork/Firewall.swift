@@ -17,7 +17,8 @@ package struct Firewall: Equatable, Sendable {
 
     private static let memberPorts: [(UInt16, String)] = [
         (2380, "members that join or change their address (TLS)"),
-        (2385, "the CLI: logs, exec and updates (TLS)"), (2386, "machines that join (TLS)"),
+        (2385, "the CLI: logs, exec and the relay (TLS)"), (2386, "machines that join (TLS)"),
+        (2387, "the CLI: updates, also while the other daemons are down (TLS)"),
         (2390, "the store, for the CLI and workers (TLS)"),
     ]
     private static let trustedLinks = ["lo", ContainerNetwork.link, "podman*", "docker0"]
