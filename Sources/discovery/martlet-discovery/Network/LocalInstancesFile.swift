@@ -37,8 +37,11 @@ final class LocalInstancesFile {
         let records = instances.sorted { $0.key < $1.key }.map {
             SavedRecord(key: SystemKeys.services + Array($0.utf8), value: $1.encoded)
         }
-        // The reader uses the store's records if there is no file.
-        if (try? SmallFile.replace(path, SavedRecords(records: records).encoded)) == nil {
+        do {
+            try AtomicFile(path: path, temporary: path + ".new").replace(
+                with: SavedRecords(records: records).encoded, .exact(0o640, user: nil, group: nil))
+        } catch {
+            // The reader uses the store's records if there is no file.
             try? SmallFile.remove(path)
         }
     }
