@@ -70,8 +70,8 @@ struct ContainerFiles {
         else { return false }
         var hostPorts: [String: UInt16] = [:]
         for setting in portSettings(of: name) { hostPorts[setting.section] = UInt16(setting.value) }
-        let service = try generator.service(from: quadlet.source(hostPorts: hostPorts), for: unit)
-        try SmallFile.replace(path, Array(service.utf8))
+        let source = quadlet.source(hostPorts: hostPorts, address: addresses.current(of: name))
+        try SmallFile.replace(path, Array(try generator.service(from: source, for: unit).utf8))
         return true
     }
 

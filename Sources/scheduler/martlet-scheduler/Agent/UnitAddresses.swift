@@ -39,6 +39,11 @@ struct UnitAddresses {
         return address
     }
 
+    func current(of unit: String) -> UnitAddress? {
+        guard let subnet = UnitAddresses.subnet, let number = number(of: unit) else { return nil }
+        return UnitAddress(subnet[number].description, in: subnet.podmanNetwork)
+    }
+
     func open(_ ports: [PortRange], of unit: String) throws(SmallFile.Fault) {
         try write(ports.map(\.description), of: unit, in: publicPorts)
     }
