@@ -275,7 +275,8 @@ extension NetworkStatus: @unsafe Packed {
         mtu = unsafe raw.mtu
         failure = unsafe String(unpacking: raw.failure)
         unreachable = unsafe Array(unpacking: raw.unreachable, raw.n_unreachable)
-        dropsLargePackets = unsafe Array(unpacking: raw.drops_large_packets, raw.n_drops_large_packets)
+        dropsLargePackets = unsafe Array(
+            unpacking: raw.drops_large_packets, raw.n_drops_large_packets)
         hasFirewall = unsafe raw.has_firewall != 0
         openPorts = unsafe Array(unpacking: raw.open_ports, raw.n_open_ports)
     }
