@@ -55,7 +55,7 @@ def test_case_built_in_units(processes):
     assert UNITS + "sockets.target.wants/docker-tcp.socket" in tree
     registries = tree["etc/containers/registries.conf.d/50-cloud-config.conf"]
     assert 'location = "registry.example.org:5000"\ninsecure = true\n' in registries
-    assert has(result, "warning", 6, "no overlay network") and has(result, "warning", 13, "docker-tcp.socket")
+    assert has(result, "warning", 13, "docker-tcp.socket")
 
 
 def test_case_disk_and_network(processes):

@@ -84,7 +84,7 @@ def test_till_and_its_sidekick():
     until("it serves", lambda: fetch("n1", "http://10.99.0.1:8100/host") == "n1")
     assert refuses(8100) and containers()["till-8100"] == "running"
     notice = ("etcdctl", "get", "/shop/tills/8100")
-    until("it is announced", lambda: run(*notice, check=False).stdout.startswith("10.99.0.1:8100 10.88."))
+    until("it is announced", lambda: run(*notice, check=False).stdout.startswith("10.99.0.1:8100 10.24."))
     assert json.loads(out("etcdctl", "-o", "json", *notice[1:]))["node"]["ttl"] <= 10
     run("systemctl", "stop", "till@8100")
     assert "till-8100" not in containers() and out("cat", "/srv/till/8100/host") == "n1"

@@ -70,7 +70,7 @@ def sign_in(user, password="opensesame"):
 
 
 def setup():
-    cluster(3, 1)
+    cluster(3, 1, settings=["firewall: {open: [2388, 2389]}"])
     (FOLDER / "password").write_text("opensesame\n")
     for user, mode in (("viewer", "read"), ("operator", "readwrite"), ("stranger", None)):
         martlet("store", "role", "add", user)

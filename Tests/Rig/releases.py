@@ -111,6 +111,8 @@ def cluster(members, workers=0, settings=(), cli=MARTLET, more=""):
     def config(role):
         added = "".join(f"  {line}\n" for line in settings)
         text = (FOLDER / "cluster" / f"{role}.yaml").read_text()
+        for line in settings:
+            text = text.replace(f"\n  {line.split(':')[0]}: true\n", "\n")
         return text.replace("\nmartlet:\n", f"\nmartlet:\n{added}") + more
 
     listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
