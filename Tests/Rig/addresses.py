@@ -14,6 +14,7 @@ CONTAINER = """\
 [Container]
 Image=localhost/box:1
 Exec=sh -c "trap exit TERM; mkdir /www; echo till | tee /www/index.html; httpd -f -p 8080 -h /www & wait"
+PublishPort=8080:8080
 [X-Service]
 Name=till
 Port=8080
@@ -66,6 +67,7 @@ def await_till(name, address):
     until(f"{name} is at {address}", lambda: machines().get(name) == address)
     until("the catalog follows", lambda: instances() == [(address, "well")], retry_on=(KeyError, TypeError))
     until("DNS follows", lambda: address in sh("n1", "getent ahosts till.service.martlet || true").split())
+    until("the tunnel follows", lambda: sh("n1", "curl -sm 2 till.svc.martlet:8080 || true") == "till")
     until("the route works", lambda: sh("n1", "curl -sm 2 127.1.0.1 || true") == "till")
     until("its log can be read", lambda: "till" in martlet("unit", "journal", "till", code=None).stdout)
     until("its updater answers", lambda: query("update", "status", "--machine", name))

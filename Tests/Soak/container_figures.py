@@ -4,7 +4,7 @@ import json
 import statistics
 
 from browser import curl
-from container_images import PROBE, install, start
+from container_images import PROBE, install, save, start
 from image_nodes import node, rig, until, write
 from releases import MARTLET, bundle, martlet, query, sh
 
@@ -38,6 +38,8 @@ def resident_memory():
 
 
 def dashboard():
+    settings = save("open.yaml", "#cloud-config\nmartlet: {firewall: {open: [2388, 2389]}}\n")
+    martlet("provision", "apply", settings, "--machines", "all", "--soak", "1s")
     write("n1", "/etc/martlet/update-server.conf", "dashboard = 10.99.0.1\n")
     node("n1", "systemctl", "start", "martlet-update-server")
     martlet("update-server", "add-release", bundle("1"), "--url", "http://10.99.0.254/")
