@@ -165,7 +165,8 @@ def run_file(about, tests, setup=None):
         if setup and wanted:
             try:
                 setup()
-            except Exception:
+            except Exception as error:
+                print(f"FAILED setup: {error!r}", flush=True)
                 show_journals()
                 raise
         sys.exit(run_tests(wanted, on_failure=show_journals))
