@@ -19,4 +19,13 @@ import Testing
         }
         #expect(found == expected)
     }
+
+    @Test func failedLookupsCountLikeFailedConnections() {
+        var rule = RouteFailures()
+        let found = [true, true, false, false].map { hasFailed in
+            if hasFailed { rule.countFailedLookup(of: "db") }
+            return rule.observe([:])
+        }
+        #expect(found == [[], ["db"], ["db"], []])
+    }
 }

@@ -32,6 +32,19 @@ import Wire
         #expect(!rules.contains("10.24.17.") && rules.contains("10.24.18.1 . 20001"))
     }
 
+    @Test func containersThatLostPodmansRulesAreReportedUntilTheyRestart() {
+        var host = cluster.host("m1")
+        _ = host.facts.read(links: #"[{"ifindex":7,"master":"podman0"}]"#)
+        host.facts.read(tables: "")
+        #expect(host.obstacle == nil)
+        for tables in ["table inet netavark", "", "table inet netavark"] {
+            host.facts.read(tables: tables)
+        }
+        #expect(host.obstacle?.contains("rules of 1 container;") == true)
+        _ = host.facts.read(links: #"[{"ifindex":8,"master":"podman0"}]"#)
+        #expect(host.obstacle == nil)
+    }
+
     @Test mutating func aLocalPublishedPortIsSkipped() {
         cluster.run("a", "a.service", on: "m1") { $0.containerAddress = "" }
         var host = cluster.host("m1")

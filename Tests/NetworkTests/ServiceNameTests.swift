@@ -23,6 +23,23 @@ import Wire
         return answer.code == .noSuchName ? "unknown" : addresses.joined(separator: " ")
     }
 
+    @Test(arguments: [
+        ("off", "10.24.18.9", "db", true), ("off", "10.24.18.9", "db.default", true),
+        ("m1", "10.24.16.9", "db", false), ("off", "10.88.0.9", "db", false),
+        ("off", "10.24.18.9", "db.com", false),
+    ])
+    mutating func aMachineThatLeftTheNetworkLosesNames(
+        machine: String, client: String, name: String, isLost: Bool
+    ) {
+        cluster.submit("db.service")
+        var resolver = NameResolver(
+            domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
+        (resolver.machine, resolver.clientNamespace) = (machine, "")
+        let question = Question(DomainName(name)!, .a, id: 1)
+        let lost = resolver.lostService(question, from: client, in: cluster.catalog)
+        #expect(lost == (isLost ? "db" : nil))
+    }
+
     @Test mutating func aBareNameMeansTheOwnNamespaceAlone() {
         for unit in ["db.service", "staging:db.service"] { cluster.submit(unit) }
         let (production, staging) = (cluster.address("db"), cluster.address("staging:db"))

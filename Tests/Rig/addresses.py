@@ -14,7 +14,7 @@ CONTAINER = """\
 [Container]
 Image=localhost/box:1
 Exec=sh -c "trap exit TERM; mkdir /www; echo till | tee /www/index.html; httpd -f -p 8080 -h /www & wait"
-PublishPort=8080:8080
+PublishPort=8081:8080
 [X-Service]
 Name=till
 Port=8080

@@ -113,6 +113,7 @@ def test_only_root_reaches_the_metadata_service():
 
 
 def test_a_trace_names_the_step_that_fails():
+    assert failed_step("db.staging", "--from", "app") is None
     assert failed_step("db") is None and failed_step("db", "--from=app") is None
     assert "reachable" in sh("n2", "martlet trace app")
     assert failed_step("app", "--from=staging:db") == "dns"
@@ -223,6 +224,26 @@ def test_the_cloud_config_opens_ports_and_limits_sources():
     roll_out("firewall: {open: [2387 from 10.99.0.254, 22 from 192.0.2.0/24, 80 from 2001:db8::/32]}")
     assert scan("10.99.0.1", "22,80,2387,2390") == {"2387/tcp", "2390/tcp"}
     assert "192.0.2.0/24" in martlet("firewall").stdout and get("n1", "app", "db") == "production"
+
+
+@slow
+def test_the_loss_of_podmans_rules_is_a_problem():
+    sh("n2", "nft flush ruleset")
+    until("it is reported", lambda: "deleted podman's nftables rules" in martlet("health", code=None).stdout)
+    units = sh("n2", """podman ps --format '{{index .Labels "PODMAN_SYSTEMD_UNIT"}}'""").split()
+    node("n2", "systemctl", "restart", *units)
+    await_health()
+    await_page("n2", "db", "app", "app")
+
+
+@slow
+def test_the_network_stays_on_while_bare_names_are_in_use():
+    martlet("unit", "destroy", "--yes", "staging:db")
+    sh("n2", "podman exec --detach db sh -c 'until [ -e /done ]; do timeout 1 wget -qO- app; sleep 0.5; done'")
+    assert "service 'app'" in roll_out("network: false", code=1, soak="30s").stderr
+    sh("n2", "podman exec db touch /done")
+    await_page("n2", "db", "app", "app")
+    await_health()
 
 
 @slow

@@ -72,9 +72,9 @@ def failed_step(*words):
     return step
 
 
-def roll_out(settings, code=0):
+def roll_out(settings, code=0, soak="1s"):
     file = save("network.yaml", f"#cloud-config\nmartlet:\n  {settings}\n")
-    return martlet("provision", "apply", file, "--machines", "all", "--soak", "1s", code=code)
+    return martlet("provision", "apply", file, "--machines", "all", "--soak", soak, code=code)
 
 
 @contextlib.contextmanager

@@ -25,7 +25,7 @@ package struct TraceVerb: Verb {
                 """)
     }
 
-    @Argument(help: "The name of the service.") package var name: String
+    @Argument(help: "The service, such as 'db', 'shop:db' or 'db.shop'.") package var name: String
     @Option(
         help: ArgumentHelp(
             "The machine, or the unit whose container is the client. Default: this machine, or "
@@ -38,11 +38,15 @@ package struct TraceVerb: Verb {
         guard !name.isEmpty, !name.contains("/") else {
             throw .usage("invalid service name '\(name)': it must not be empty or contain '/'")
         }
-        let catalog = try CatalogReader(session).catalog(service: name)
+        var catalog = try CatalogReader(session).catalog(service: name)
         let origin = try TraceOrigin(from, catalog.plan, session)
         let own = origin?.unit.map { ServiceID(name, of: $0) }
         var id = catalog.services(named: name).first { $0 == own }
         if id == nil { id = try CatalogReader(session).resolve(name, in: catalog) }
+        if id == nil, let named = ServiceID(domainName: name) {
+            catalog = try CatalogReader(session).catalog(service: named.name)
+            id = catalog.services(named: named.name).first { $0 == named }
+        }
         var trace = Trace(name, id, in: catalog)
         if let origin, let id {
             trace.follow(id, from: origin, catalog)

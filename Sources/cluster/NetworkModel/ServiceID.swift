@@ -21,6 +21,13 @@ package struct ServiceID: Hashable, Comparable, Sendable, CustomStringConvertibl
         self.init(namespace: ServiceID.namespace(of: unit), name: name)
     }
 
+    /// From "db.shop", "db.shop.svc" or a name below that. Nil for other names.
+    package init?(domainName: String) {
+        let labels = domainName.split(separator: ".").prefix { $0 != "svc" }.map(String.init)
+        guard labels.count == 2 else { return nil }
+        self.init(namespace: labels[1] == "default" ? "" : labels[1], name: labels[0])
+    }
+
     /// Only systemd's units have one: registrator's IDs contain colons too.
     package static func namespace(of unit: String) -> String {
         let end = unit.utf8.firstIndex { $0 == UInt8(ascii: ":") || $0 == UInt8(ascii: "@") }

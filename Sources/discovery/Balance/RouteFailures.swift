@@ -22,8 +22,12 @@ package struct RouteFailures: Equatable, Sendable {
     private var previous: [String: Sample] = [:]
     /// The services that had a bad interval, with the latest interval first.
     private var history: [Set<String>] = []
+    private var unresolved: Set<String> = []
 
     package init() {}
+
+    /// A client could not resolve the service's name, which makes the current interval bad.
+    package mutating func countFailedLookup(of service: String) { unresolved.insert(service) }
 
     package var hasBadInterval: Bool { history.contains { !$0.isEmpty } }
 
@@ -35,7 +39,8 @@ package struct RouteFailures: Equatable, Sendable {
             return 2 * (sample.failures - old.failures) >= sample.connections - old.connections
         }
         previous = samples
-        history = [Set(bad.values.map(\.service))] + history.prefix(RouteFailures.window - 1)
+        let latest = exchange(&unresolved, with: []).union(bad.values.map(\.service))
+        history = [latest] + history.prefix(RouteFailures.window - 1)
         let failing = Set(history.joined()).filter { name in
             history.count { $0.contains(name) } >= 2
         }

@@ -16,14 +16,29 @@ package struct HostFacts: Equatable, Sendable {
     private(set) var published: [PortRange: NetworkPlan.Endpoint] = [:]
     private var addresses: [LocalNetwork] = []
     private var routes: [LocalNetwork] = []
+    /// The index of each container's link, and of those whose rules have been deleted.
+    private var containers: Set<Int64> = []
+    private(set) var containersWithoutRules: Set<Int64> = []
+    package private(set) var hasPodmanTable = false
 
     package init() {}
+
+    /// Takes the output of `nft list tables`. podman never deletes its table, and adds a container's
+    /// rules only when that starts.
+    package mutating func read(tables text: String) {
+        let exists = text.contains("inet netavark")
+        if hasPodmanTable, !exists { containersWithoutRules = containers }
+        hasPodmanTable = exists
+    }
 
     /// Takes the output of `ip -json address`. False if it is not that.
     package mutating func read(links text: String) -> Bool {
         guard let links = (try? JSON(parsing: Array(text.utf8)))?.items else { return false }
         (mtus, addresses) = ([:], [])
         hasLink = links.contains { $0["ifname"]?.text == ContainerNetwork.link }
+        let bridged = links.filter { $0["master"]?.text?.hasPrefix("podman") == true }
+        containers = Set(bridged.compactMap { $0["ifindex"]?.integer })
+        containersWithoutRules.formIntersection(containers)
         for link in links {
             for local in (link["addr_info"]?.items ?? []).compactMap({ $0["local"]?.text }) {
                 mtus[local] = link["mtu"]?.integer.map { UInt32(clamping: $0) }

@@ -75,6 +75,11 @@ package struct HostNetwork: Sendable {
     /// Why the machine cannot be on the network, other than that a command has failed.
     package var obstacle: String? {
         guard settings.wantsNetwork else { return nil }
+        guard facts.containersWithoutRules.isEmpty else {
+            return "another program has deleted podman's nftables rules of "
+                + "\(counted(facts.containersWithoutRules.count, "container")); restart this "
+                + "machine's containers, or reboot it"
+        }
         return overlap ?? plan.peers[machine].flatMap { $0.refusal.isEmpty ? nil : $0.refusal }
     }
 

@@ -1,5 +1,5 @@
-internal import Catalog
-internal import DNS
+package import Catalog
+package import DNS
 internal import NetworkModel
 internal import Wire
 
@@ -26,6 +26,17 @@ extension NameResolver {
             addresses(of: labels + [ownNamespace], catalog) ?? addresses(of: labels, catalog)
             ?? (labels.count == 1 ? addresses(ofInstance: labels[0], catalog) : nil)
         return found.map { .answer(foreign(records($0, question)), about: nil) }
+    }
+
+    /// The service that a container of the network asks for in vain, because its machine has left the network.
+    package func lostService(_ question: Question, from client: String, in catalog: Catalog)
+        -> String?
+    {
+        guard !catalog.plan.hasTunnels(machine), (1...2).contains(question.name.labels.count),
+            let address = IPv4Address(client), catalog.plan.range?.contains(address) == true
+        else { return nil }
+        let labels = question.name.labels + [ownNamespace]
+        return service(labels[0], in: labels[1], catalog)?.description
     }
 
     /// The record of authority is that of the cluster's own domain.

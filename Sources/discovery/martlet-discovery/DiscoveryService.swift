@@ -61,6 +61,7 @@ final class DiscoveryService: Service {
             on: loop, feed, options.routes, hasLabelRoutes: options.hasLabelRoutes,
             machine: options.host.machine, kernelRoutes, log)
         routes?.onUnreachable = { [weak self] in self?.services?.setUnreachable($0) }
+        names.onLostService = { [weak self] in self?.routes?.countFailedLookup(of: $0) }
         tenants.open(options.attachSocket, to: server)
         for address in options.registry {
             let at = try server.open(address, number: Router.registryListener)

@@ -6,6 +6,7 @@ import NetworkModel
 
 /// A container that has sent a query, as the image's OCI hook has described it.
 struct ContainerClient {
+    let host: String
     let namespace: String
     /// aardvark-dns on each of its networks that has it, which knows the containers of that network.
     let nameServers: [SocketAddress]
@@ -19,7 +20,7 @@ struct ContainerClient {
         }
         let lines = NetworkFiles.lines(at: "\(ContainerNetwork.containersFolder)/\(host)")
         guard let unit = lines.first else { return nil }
-        namespace = ServiceID.namespace(of: unit)
+        (self.host, namespace) = (host, ServiceID.namespace(of: unit))
         nameServers = lines.dropFirst().compactMap {
             SocketAddress(literal: $0, port: DNSOptions.port)
         }

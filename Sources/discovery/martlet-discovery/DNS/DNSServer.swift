@@ -19,6 +19,8 @@ final class DNSServer {
     private var sky: SkyFeed?
     private let hostView = DNSView(nil)
     private var rotation = 0
+    /// Called for each query that fails because this machine has left the container network.
+    var onLostService: ((String) -> Void)?
     private var responses = ResponseCounts()
     private var forwarded = 0
     private var forwardFailures = 0
@@ -247,6 +249,11 @@ final class DNSServer {
         var names = request.view.restrict(resolver)
         names.clientNamespace = request.container?.namespace
         names.skyReadings = request.skyReadings
+        if let client = request.container?.host,
+            let service = names.lostService(request.question, from: client, in: feed.catalog)
+        {
+            onLostService?(service)
+        }
         return names.resolve(request.question, in: feed.catalog)
     }
 

@@ -64,6 +64,7 @@ final class NetworkKernel {
         guard (try? readFacts(&network.facts)) != nil,
             let listed = try? run(["nft", "list", "tables"])
         else { return true }
+        network.facts.read(tables: listed)
         tables = tables.filter { $0.value == nil || listed.contains($0.key) }
         return tables.count != count || network.facts != facts
     }
@@ -103,7 +104,8 @@ final class NetworkKernel {
         }
         if needsPublishedPorts {
             // The table does not exist before the first container.
-            let exists = try run(["nft", "list", "tables"]).contains("inet netavark")
+            network.facts.read(tables: try run(["nft", "list", "tables"]))
+            let exists = network.facts.hasPodmanTable
             network.facts.read(
                 netavark: exists ? try run(["nft", "list", "table", "inet", "netavark"]) : "")
             needsPublishedPorts = false

@@ -113,7 +113,7 @@ final class NetworkService: Service {
     }
 
     private func reconcile() {
-        files.refresh(&network) { kernel.needsPublishedPorts = true }
+        files.refresh(&network) { (kernel.needsPublishedPorts, kernel.needsLinks) = (true, true) }
         let isPatient =
             publisher != nil && ticks < NetworkService.patience && !network.settings.isOff
         // The rules of the last process are newer than its saved records.

@@ -45,6 +45,8 @@ final class RouteController {
 
     func close() { sampler.take()?.close() }
 
+    func countFailedLookup(of service: String) { failures.countFailedLookup(of: service) }
+
     private func sampleFailures() {
         var samples: [String: RouteFailures.Sample] = [:]
         for route in routes where !route.balancer.isEmpty {
