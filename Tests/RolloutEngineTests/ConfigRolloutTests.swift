@@ -57,6 +57,19 @@ import Wire
         settle(after: 5)
     }
 
+    @Test mutating func aServicesOnlyUnitGetsNoSecondCopy() throws {
+        for (name, unit) in [("cache", "cache.service"), ("web@", "web@1.service")] {
+            cluster.run("\(name).service", on: ["m1"])
+            let service = String(name.prefix { $0 != "@" })
+            var instance = Instance(service: service)
+            (instance.machine, instance.unit, instance.condition) = ("m1", unit, .healthy)
+            let key = SystemKeys.services + Array("\(service)/m1/\(unit)/80".utf8)
+            cluster.view.apply(KeyValue(key: key), instance.encoded)
+        }
+        try change("w")
+        #expect(cluster.rollout.trials.map(\.unit) == ["web@1.service"])
+    }
+
     @Test mutating func eachMachineChangesUnderTheLock() throws {
         for name in ["w", "m2", "m3", "m1"] { try change(name) }
         #expect(

@@ -81,6 +81,13 @@ extension RolloutController {
         }.sorted { ($0.unit, $0.place.machine) < ($1.unit, $1.place.machine) }
     }
 
+    /// A cloud-config moves no unit. A second copy of a service's only unit would take half of its
+    /// writes, and one of the two would then be discarded.
+    private var judgedInPlace: [String] {
+        guard rollout.kind == .config else { return [] }
+        return cluster.instances.keys.map(\.unit).filter { $0.templateName == nil }
+    }
+
     /// A drained machine proves nothing, so each application that has not run on a changed machine
     /// is tried on one.
     mutating func beginVerification() {
@@ -92,7 +99,7 @@ extension RolloutController {
             rollout.trials = possible(trial.map { [[$0]] } ?? [])
             return
         }
-        let tried = proven.union(waveUnits.map(\.unit.application))
+        let tried = proven.union(waveUnits.map(\.unit.application)).union(judgedInPlace)
         let untried = cluster.locations.keys.sorted().filter {
             !tried.contains($0.application) && !known.contains("unit/\($0)")
         }
