@@ -35,6 +35,13 @@ set_link() { on_bridge ip link set "v$1" "$2"; }
 
 # blackhole NODE OTHER add|del
 blackhole() {
-    in_network "$1" ip route "$3" blackhole "$network.$(number "$2")"
-    in_network "$2" ip route "$3" blackhole "$network.$(number "$1")"
+    blackhole_address "$1" "$network.$(number "$2")" "$3"
+    blackhole_address "$2" "$network.$(number "$1")" "$3"
+}
+
+# wireguard-go names the link for each packet, which bypasses the route. A false neighbour stops it.
+blackhole_address() {
+    in_network "$1" ip route "$3" blackhole "$2"
+    in_network "$1" ip neighbour replace "$2" dev eth0 lladdr 02:ff:ff:ff:ff:ff nud permanent
+    [[ $3 == add ]] || in_network "$1" ip neighbour delete "$2" dev eth0
 }
