@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import HostNetwork
 import NetworkAllocation
 import NetworkModel
 import Problems
@@ -33,6 +34,19 @@ import Wire
         }
         #expect(cluster.plan.hasTunnels("m4") && cluster.plan.services == before.services)
         #expect(cluster.plan.peers["m3"] == before.peers["m3"])
+    }
+
+    @Test(arguments: [("172.24.0.0/14", true), ("10.24.0.0/20", true), ("10.24.0.0/16", false)])
+    mutating func addressesDoNotChangeWhileAServiceRuns(range: String, isRefused: Bool) {
+        let key = cluster.run("db", "db.service", on: "m2")
+        let before = cluster.plan
+        for name in before.peers.keys { cluster.view.networkStatuses[name]?.range = range }
+        cluster.settle()
+        #expect(cluster.plan.range == before.range && cluster.plan.services == before.services)
+        #expect(cluster.plan.hasTunnels("m1") && (cluster.host("m1").obstacle != nil) == isRefused)
+        cluster.put(key, nil)
+        cluster.settle()
+        #expect(cluster.plan.range?.description == range && cluster.host("m1").obstacle == nil)
     }
 
     @Test mutating func aMachineCannotTakeAnothersSubnetKeyOrRange() {

@@ -45,6 +45,16 @@ import Wire
         #expect(host.obstacle == nil)
     }
 
+    @Test mutating func aMachineIsAdmittedFromTheAddressesThatItConnectsFrom() throws {
+        var host = cluster.host("m1")
+        host.findSources { $0 == "192.168.0.2" ? "192.0.2.1" : "0.0.0.0/0" }
+        cluster.view.networkStatuses["m1"] = host.status(
+            publicKey: NetworkCluster.key(1), firewall: nil, failure: nil)
+        cluster.settle()
+        let rules = try #require(cluster.host("m2").firewall).table.commands(replacing: nil)
+        #expect(rules.contains("ip saddr { 192.0.2.1, 192.168.0.1, 192.168.0.2, 192.168.0.3 }"))
+    }
+
     @Test mutating func aLocalPublishedPortIsSkipped() {
         cluster.run("a", "a.service", on: "m1") { $0.containerAddress = "" }
         var host = cluster.host("m1")

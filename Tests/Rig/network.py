@@ -237,6 +237,13 @@ def test_the_loss_of_podmans_rules_is_a_problem():
 
 
 @slow
+def test_the_range_stays_while_services_run():
+    assert "addresses of running services" in roll_out("network: {range: 172.24.0.0/14}", code=1).stderr
+    assert get("n1", "app", "db") == "production"
+    await_health()
+
+
+@slow
 def test_the_network_stays_on_while_bare_names_are_in_use():
     martlet("unit", "destroy", "--yes", "staging:db")
     sh("n2", "podman exec --detach db sh -c 'until [ -e /done ]; do timeout 1 wget -qO- app; sleep 0.5; done'")

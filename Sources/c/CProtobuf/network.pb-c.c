@@ -373,7 +373,7 @@ const ProtobufCMessageDescriptor martlet__network__network_head__descriptor =
   (ProtobufCMessageInit) martlet__network__network_head__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__network__network_peer__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__network__network_peer__field_descriptors[6] =
 {
   {
     "address",
@@ -435,18 +435,31 @@ static const ProtobufCFieldDescriptor martlet__network__network_peer__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "sources",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__NetworkPeer, n_sources),
+    offsetof(Martlet__Network__NetworkPeer, sources),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__network__network_peer__field_indices_by_name[] = {
   0,   /* field[0] = address */
   3,   /* field[3] = mtu */
   2,   /* field[2] = public_key */
   4,   /* field[4] = refusal */
+  5,   /* field[5] = sources */
   1,   /* field[1] = subnet */
 };
 static const ProtobufCIntRange martlet__network__network_peer__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__network__network_peer__descriptor =
 {
@@ -456,7 +469,7 @@ const ProtobufCMessageDescriptor martlet__network__network_peer__descriptor =
   "Martlet__Network__NetworkPeer",
   "martlet.network",
   sizeof(Martlet__Network__NetworkPeer),
-  5,
+  6,
   martlet__network__network_peer__field_descriptors,
   martlet__network__network_peer__field_indices_by_name,
   1,  martlet__network__network_peer__number_ranges,
@@ -591,7 +604,7 @@ const ProtobufCMessageDescriptor martlet__network__open_port__descriptor =
   (ProtobufCMessageInit) martlet__network__open_port__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__network__network_status__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__network__network_status__field_descriptors[11] =
 {
   {
     "wants_network",
@@ -713,6 +726,18 @@ static const ProtobufCFieldDescriptor martlet__network__network_status__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "sources",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__NetworkStatus, n_sources),
+    offsetof(Martlet__Network__NetworkStatus, sources),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__network__network_status__field_indices_by_name[] = {
   7,   /* field[7] = drops_large_packets */
@@ -722,6 +747,7 @@ static const unsigned martlet__network__network_status__field_indices_by_name[] 
   9,   /* field[9] = open_ports */
   2,   /* field[2] = public_key */
   1,   /* field[1] = range */
+  10,   /* field[10] = sources */
   3,   /* field[3] = subnet */
   6,   /* field[6] = unreachable */
   0,   /* field[0] = wants_network */
@@ -729,7 +755,7 @@ static const unsigned martlet__network__network_status__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__network__network_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__network__network_status__descriptor =
 {
@@ -739,7 +765,7 @@ const ProtobufCMessageDescriptor martlet__network__network_status__descriptor =
   "Martlet__Network__NetworkStatus",
   "martlet.network",
   sizeof(Martlet__Network__NetworkStatus),
-  10,
+  11,
   martlet__network__network_status__field_descriptors,
   martlet__network__network_status__field_indices_by_name,
   1,  martlet__network__network_status__number_ranges,

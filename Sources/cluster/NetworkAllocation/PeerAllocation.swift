@@ -22,14 +22,18 @@ struct PeerAllocation {
                 view.network.peers[name]?.address,
             ]
             let address = known.compactMap { $0 }.first { AddressFamily(address: $0) != nil }
-            peers[name] = NetworkPeer(address: address ?? "")
+            let sources = (view.networkStatuses[name]?.sources ?? []).prefix(NetworkLimits.sources)
+                .filter { $0 != address && AddressFamily(address: $0) != nil }
+            peers[name] = NetworkPeer(address: address ?? "", sources: sources)
         }
         guard let range else { return }
         assignSubnets(in: range)
         admitKeys()
+        refuseOtherRanges(than: range)
     }
 
-    /// The range stays while any machine works with it and does not ask for another.
+    /// The range stays while any machine works with it and does not ask for another. While services
+    /// run it only widens, because their clients keep the addresses that they have resolved.
     private static func range(for applicants: [String], _ view: ClusterView) -> AddressRange? {
         guard !applicants.isEmpty else { return nil }
         let current = view.network.range
@@ -38,7 +42,22 @@ struct PeerAllocation {
         if let current, working.contains(where: { wanted($0) ?? current == current }) {
             return current
         }
-        return (working + applicants).lazy.compactMap(wanted).first ?? NetworkLimits.defaultRange
+        let new = (working + applicants).lazy.compactMap(wanted).first ?? NetworkLimits.defaultRange
+        guard let current, !working.isEmpty, !view.instances.isEmpty else { return new }
+        return new.keepsAddresses(of: current) ? new : current
+    }
+
+    /// The refusal makes a rollout revert. The machine keeps its subnet and its tunnels.
+    private mutating func refuseOtherRanges(than range: AddressRange) {
+        guard !view.instances.isEmpty else { return }
+        for name in applicants where peers[name]?.refusal.isEmpty == true {
+            guard let wanted = AddressRange(clusterRange: view.networkStatuses[name]?.range ?? ""),
+                wanted.serviceRange != range.serviceRange
+            else { continue }
+            peers[name]?.refusal =
+                "the range \(wanted) would change the addresses of running services; keep "
+                + "\(range) in 'martlet.network.range', or stop all services first"
+        }
     }
 
     /// A machine's own word counts only for a subnet that no other machine has.
@@ -85,5 +104,11 @@ struct PeerAllocation {
             guard isReady, !peer.address.isEmpty else { continue }
             (owners[status.publicKey], peer.publicKey) = (name, status.publicKey)
         }
+    }
+}
+
+extension AddressRange {
+    fileprivate func keepsAddresses(of old: AddressRange) -> Bool {
+        serviceRange == old.serviceRange && count >= old.count
     }
 }

@@ -9,5 +9,7 @@ package enum NetworkLimits {
     package static let tunnelOverhead: UInt32 = 80
     package static let mtu: ClosedRange<UInt32> = 1_000...8_920
     package static let defaultMTU: UInt32 = 1_420
+    /// The number of a machine's source addresses that firewalls admit.
+    package static let sources = 4
     package static let savedBytes = 64 << 20
 }

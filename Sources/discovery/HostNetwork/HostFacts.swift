@@ -14,6 +14,7 @@ package struct HostFacts: Equatable, Sendable {
     package private(set) var hasLink = false
     /// Where podman forwards each published port.
     private(set) var published: [PortRange: NetworkPlan.Endpoint] = [:]
+    var sources: [String] = []
     private var addresses: [LocalNetwork] = []
     private var routes: [LocalNetwork] = []
     /// The index of each container's link, and of those whose rules have been deleted.

@@ -60,6 +60,12 @@ package struct HostNetwork: Sendable {
         return Tunnel(of: machine, plan, range: range, subnet: subnet, mtu: mtu)
     }
 
+    /// A machine with several addresses may connect to the others from one that is not its own in the plan.
+    package mutating func findSources(_ source: (_ towards: String) -> String?) {
+        let others = plan.peers.filter { $0.key != machine }.map(\.value.address)
+        facts.sources = Set(others.compactMap(source)).sorted()
+    }
+
     private var mtu: UInt32? {
         facts.mtus[plan.peers[machine]?.address ?? ""].map {
             min(
@@ -90,7 +96,8 @@ package struct HostNetwork: Sendable {
     package var firewall: Firewall? {
         guard settings.wantsFirewall else { return nil }
         return Firewall(
-            settings, publicPorts: publicPorts, machines: plan.peers.values.map(\.address),
+            settings, publicPorts: publicPorts,
+            machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
             range: tunnel?.range)
     }
 
@@ -105,6 +112,7 @@ package struct HostNetwork: Sendable {
             range: isProposed ? settings.range?.description ?? "" : "", publicKey: publicKey,
             subnet: subnetInUse?.description ?? "", mtu: mtu ?? 0, failure: failure ?? "",
             unreachable: monitor.unreachable, dropsLargePackets: monitor.dropsLargePackets,
-            hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [])
+            hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [],
+            sources: facts.sources)
     }
 }

@@ -54,7 +54,7 @@ package struct NetworkTrace {
             }
             entrance = Int(found.text).map { ["nsenter", "--target=\($0)", "--net"] } ?? []
         }
-        resolve(name)
+        resolve(name, from: unit)
         let routable = catalog[service].routable
         guard !routable.isEmpty else {
             let reason = catalog[service].instances.first { !$0.reason.isEmpty }?.reason
@@ -85,7 +85,7 @@ package struct NetworkTrace {
     }
 
     /// The second full name also works with another --dns-domain.
-    private mutating func resolve(_ typed: String) {
+    private mutating func resolve(_ typed: String, from unit: String?) {
         let short = "\(service.name).\(service.namespace.isEmpty ? "default" : service.namespace)"
         let names =
             entrance.isEmpty || catalog.plan.range == nil
@@ -102,10 +102,12 @@ package struct NetworkTrace {
                 add(.dns, other == nil, "'\(name)' is \(first)\(other ?? "")")
                 return
             }
-            reasons.append(answer.text)
+            // The advice after the first sentence is about the options of that command.
+            reasons.append(String(answer.text.split(separator: ". ").first ?? ""))
         }
+        let isElsewhere = unit.map { ServiceID.namespace(of: $0) != service.namespace } == true
         let hint =
-            names == [short] || entrance.isEmpty ? "" : "; from another namespace, use '\(short)'"
+            isElsewhere && names == [service.name] ? "; from another namespace, use '\(short)'" : ""
         add(.dns, false, "'\(names[0])' does not resolve: \(reasons[0])\(hint)")
     }
 

@@ -66,13 +66,18 @@ struct  Martlet__Network__NetworkPeer
    */
   uint32_t mtu;
   /*
-   * Why it gets no subnet or no tunnels; human-readable.
+   * Why it gets no subnet, no tunnels, or not the range that it asks for; human-readable.
    */
   char *refusal;
+  /*
+   * Its other addresses that firewalls admit.
+   */
+  size_t n_sources;
+  char **sources;
 };
 #define MARTLET__NETWORK__NETWORK_PEER__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__network__network_peer__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 struct  Martlet__Network__ServiceRecord
@@ -155,10 +160,15 @@ struct  Martlet__Network__NetworkStatus
   protobuf_c_boolean has_firewall;
   size_t n_open_ports;
   Martlet__Network__OpenPort **open_ports;
+  /*
+   * The source addresses of its routes to the other machines.
+   */
+  size_t n_sources;
+  char **sources;
 };
 #define MARTLET__NETWORK__NETWORK_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__network__network_status__descriptor) \
-    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0, 0,NULL }
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Network__SavedRecord

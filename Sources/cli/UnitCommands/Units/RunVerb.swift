@@ -38,8 +38,8 @@ package struct RunVerb: Verb {
     @Option(
         name: .customLong("public"),
         help: ArgumentHelp(
-            "Open this port of the machine in the firewall, such as '80' or '53/udp'. May be "
-                + "repeated.", valueName: "port"))
+            "Publish this port on the machine and open it in the firewall, such as '80' or "
+                + "'53/udp'. May be repeated.", valueName: "port"))
     package var publicPorts: [String] = []
     @Option(help: "The number of instances.") package var count = 1
     @Option(help: ArgumentHelp("Set a variable. May be repeated.", valueName: "name=value"))

@@ -41,7 +41,7 @@ final class NetworkKernel {
     func apply(_ network: inout HostNetwork, holdsFirewall: Bool) -> String? {
         var failure: String?
         do {
-            try readFacts(&network.facts)
+            try readFacts(&network)
             try network.settings.wantsNetwork ? connect(&network) : disconnect(&network)
         } catch {
             (failure, needsLinks) = ("cannot set up the container network: \(error)", true)
@@ -60,8 +60,8 @@ final class NetworkKernel {
     /// True if something has changed that `apply` should see, such as after `nft flush ruleset`.
     func inspect(_ network: inout HostNetwork) -> Bool {
         let (facts, count) = (network.facts, tables.count)
-        needsLinks = network.settings.wantsNetwork
-        guard (try? readFacts(&network.facts)) != nil,
+        needsLinks = true
+        guard (try? readFacts(&network)) != nil,
             let listed = try? run(["nft", "list", "tables"])
         else { return true }
         network.facts.read(tables: listed)
@@ -76,13 +76,14 @@ final class NetworkKernel {
         ])
     }
 
-    private func readFacts(_ facts: inout HostFacts) throws {
+    private func readFacts(_ network: inout HostNetwork) throws {
         guard needsLinks else { return }
-        guard facts.read(links: try run(["ip", "-json", "address"])) else {
+        guard network.facts.read(links: try run(["ip", "-json", "address"])) else {
             throw Failure(description: "the output of 'ip -json address' is not a list")
         }
         let routes = try SmallFile.read("/proc/self/net/route", limit: NetworkLimits.savedBytes)
-        facts.read(routes: String(decoding: routes, as: UTF8.self))
+        network.facts.read(routes: String(decoding: routes, as: UTF8.self))
+        network.findSources(ThisMachine.source(towards:))
         needsLinks = false
     }
 
@@ -100,7 +101,7 @@ final class NetworkKernel {
                 ["ip", "-batch"],
                 wanted.linkCommands(replacing: tunnel?.subnet ?? network.subnetInUse))
             (tunnel, needsLinks) = (wanted, true)
-            try readFacts(&network.facts)
+            try readFacts(&network)
         }
         if needsPublishedPorts {
             // The table does not exist before the first container.
@@ -128,7 +129,7 @@ final class NetworkKernel {
                 description: "the kernel has no WireGuard; use Linux 5.6 or later with the module "
                     + "'wireguard', or turn 'martlet.network' off")
         }
-        try readFacts(&network.facts)
+        try readFacts(&network)
     }
 
     /// A damaged key is replaced: the other machines learn the new one from the store.

@@ -54,8 +54,10 @@ package struct NetworkPeer: WireMessage {
     package var publicKey: String
     /// The largest packet that its uplink allows inside a tunnel; 0 if unknown.
     package var mtu: UInt32
-    /// Why it gets no subnet or no tunnels; human-readable.
+    /// Why it gets no subnet, no tunnels, or not the range that it asks for; human-readable.
     package var refusal: String
+    /// Its other addresses that firewalls admit.
+    package var sources: [String]
 
     package init() { self.init(address: "") }
 
@@ -64,13 +66,15 @@ package struct NetworkPeer: WireMessage {
         subnet: String = "",
         publicKey: String = "",
         mtu: UInt32 = 0,
-        refusal: String = ""
+        refusal: String = "",
+        sources: [String] = []
     ) {
         self.address = address
         self.subnet = subnet
         self.publicKey = publicKey
         self.mtu = mtu
         self.refusal = refusal
+        self.sources = sources
     }
 }
 
@@ -97,6 +101,7 @@ extension NetworkPeer: @unsafe Packed {
         publicKey = unsafe String(unpacking: raw.public_key)
         mtu = unsafe raw.mtu
         refusal = unsafe String(unpacking: raw.refusal)
+        sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
     }
 
     func pack(into raw: inout Martlet__Network__NetworkPeer, _ arena: Arena) {
@@ -105,6 +110,8 @@ extension NetworkPeer: @unsafe Packed {
         unsafe raw.public_key = arena.copy(publicKey)
         unsafe raw.mtu = mtu
         unsafe raw.refusal = arena.copy(refusal)
+        unsafe raw.n_sources = sources.count
+        unsafe raw.sources = arena.copy(sources)
     }
 }
 
@@ -222,6 +229,8 @@ package struct NetworkStatus: WireMessage {
     /// The firewall's rules are in the kernel, with these ports.
     package var hasFirewall: Bool
     package var openPorts: [OpenPort]
+    /// The source addresses of its routes to the other machines.
+    package var sources: [String]
 
     package init() { self.init(wantsNetwork: false) }
 
@@ -235,7 +244,8 @@ package struct NetworkStatus: WireMessage {
         unreachable: [String] = [],
         dropsLargePackets: [String] = [],
         hasFirewall: Bool = false,
-        openPorts: [OpenPort] = []
+        openPorts: [OpenPort] = [],
+        sources: [String] = []
     ) {
         self.wantsNetwork = wantsNetwork
         self.range = range
@@ -247,6 +257,7 @@ package struct NetworkStatus: WireMessage {
         self.dropsLargePackets = dropsLargePackets
         self.hasFirewall = hasFirewall
         self.openPorts = openPorts
+        self.sources = sources
     }
 }
 
@@ -279,6 +290,7 @@ extension NetworkStatus: @unsafe Packed {
             unpacking: raw.drops_large_packets, raw.n_drops_large_packets)
         hasFirewall = unsafe raw.has_firewall != 0
         openPorts = unsafe Array(unpacking: raw.open_ports, raw.n_open_ports)
+        sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
     }
 
     func pack(into raw: inout Martlet__Network__NetworkStatus, _ arena: Arena) {
@@ -295,6 +307,8 @@ extension NetworkStatus: @unsafe Packed {
         unsafe raw.has_firewall = hasFirewall ? 1 : 0
         unsafe raw.n_open_ports = openPorts.count
         unsafe raw.open_ports = arena.copy(openPorts)
+        unsafe raw.n_sources = sources.count
+        unsafe raw.sources = arena.copy(sources)
     }
 }
 
