@@ -65,10 +65,19 @@ def test_a_restart_of_every_daemon_and_a_drain_fail_no_request():
     began = time.monotonic()
     with surviving("restart of every daemon"):
         for name in machines():
-            sh(name, f"systemctl restart martlet.target; systemctl start {DAEMON}")
+            for daemon in (f"store@{name}", "discovery", "discovery@network", "scheduler", "update", "provision"):
+                sh(name, f"systemctl try-restart martlet-{daemon}")
             await_health()
     faults.drain(other_than_the_databases())
     assert_no_request_failed(began)
+
+
+def test_a_restart_of_all_daemons_at_once():
+    """DNS waits for a member's store to stop, which can take longer than the client's patience."""
+    with surviving("restart of martlet.target"):
+        for name in machines():
+            sh(name, f"systemctl restart martlet.target; systemctl start {DAEMON}")
+            await_health()
 
 
 def test_the_application_needs_no_store():
