@@ -55,6 +55,24 @@ import Wire
         #expect(rules.contains("ip saddr { 192.0.2.1, 192.168.0.1, 192.168.0.2, 192.168.0.3 }"))
     }
 
+    @Test func aMachineGetsItsSubnetBackAfterTheNetworkWasOff() {
+        var cluster = NetworkCluster()
+        cluster.join(1)
+        var host = cluster.host("m1")
+        host.lastSubnet = AddressRange("10.24.17.0/24")
+        cluster.view.networkStatuses["m1"] = host.status(
+            publicKey: NetworkCluster.key(1), firewall: nil, failure: nil)
+        cluster.settle()
+        #expect(cluster.plan.subnet(of: "m1") == host.lastSubnet)
+    }
+
+    @Test(arguments: ["m1", "m2"])
+    func containersInAnotherMachinesSubnetAreReported(machine: String) {
+        var host = cluster.host(machine)
+        host.facts.read(routes: "podman-0a1811\t0011180A\t0\t0\t0\t0\t0\t00FFFFFF")
+        #expect((host.obstacle?.contains("subnet 10.24.17.0/24") == true) == (machine == "m1"))
+    }
+
     @Test mutating func aLocalPublishedPortIsSkipped() {
         cluster.run("a", "a.service", on: "m1") { $0.containerAddress = "" }
         var host = cluster.host("m1")

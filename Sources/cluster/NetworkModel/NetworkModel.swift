@@ -27,6 +27,8 @@ package enum ContainerNetwork {
     package static let markerFile = stateFolder + "/configured"
     /// It holds the machine's subnet for as long as containers can be started in it.
     package static let subnetFile = stateFolder + "/subnet"
+    /// The same, but it stays while the network is off.
+    package static let lastSubnetFile = stateFolder + "/last-subnet"
     /// The plan and all instances, as `SavedRecords`.
     package static let recordsFile = stateFolder + "/records"
     /// Discovery writes this machine's instances here, as `SavedRecords`.

@@ -77,6 +77,11 @@ package struct HostFacts: Equatable, Sendable {
         }
     }
 
+    /// podman removes a bridge with its last container.
+    var bridgeSubnets: [AddressRange] {
+        routes.filter { $0.link.hasPrefix("podman-") }.map(\.range)
+    }
+
     func hasTunnelRoute(_ range: AddressRange) -> Bool {
         routes.contains(LocalNetwork(link: ContainerNetwork.link, range: range))
     }

@@ -41,6 +41,8 @@ package struct HostNetwork: Sendable {
     package var publicPorts: [(unit: String, ports: PortRange)] = []
     /// The subnet in which containers are started at present.
     package var subnetInUse: AddressRange?
+    /// The one from before the network was turned off. Containers may still run in it.
+    package var lastSubnet: AddressRange?
 
     package init(machine: String, _ settings: NetworkSettings) {
         (self.machine, self.settings) = (machine, settings)
@@ -78,6 +80,14 @@ package struct HostNetwork: Sendable {
         [settings.range, plan.range].lazy.compactMap { $0.flatMap(facts.overlap) }.first
     }
 
+    /// Its bridge takes the packets for the machine that has this subnet now.
+    private var formerSubnet: String? {
+        guard let range = plan.range, let own = plan.subnet(of: machine) else { return nil }
+        return facts.bridgeSubnets.first { $0 != own && range.hasSubnet($0) }.map {
+            "containers still run in its former subnet \($0); reboot this machine"
+        }
+    }
+
     /// Why the machine cannot be on the network, other than that a command has failed.
     package var obstacle: String? {
         guard settings.wantsNetwork else { return nil }
@@ -86,7 +96,8 @@ package struct HostNetwork: Sendable {
                 + "\(counted(facts.containersWithoutRules.count, "container")); restart this "
                 + "machine's containers, or reboot it"
         }
-        return overlap ?? plan.peers[machine].flatMap { $0.refusal.isEmpty ? nil : $0.refusal }
+        return overlap ?? formerSubnet
+            ?? plan.peers[machine].flatMap { $0.refusal.isEmpty ? nil : $0.refusal }
     }
 
     package func serviceRules(_ tunnel: Tunnel) -> ServiceRules {
@@ -110,7 +121,8 @@ package struct HostNetwork: Sendable {
         return NetworkStatus(
             wantsNetwork: settings.wantsNetwork && (isProposed || subnetInUse != nil),
             range: isProposed ? settings.range?.description ?? "" : "", publicKey: publicKey,
-            subnet: subnetInUse?.description ?? "", mtu: mtu ?? 0, failure: failure ?? "",
+            subnet: (subnetInUse ?? lastSubnet)?.description ?? "", mtu: mtu ?? 0,
+            failure: failure ?? "",
             unreachable: monitor.unreachable, dropsLargePackets: monitor.dropsLargePackets,
             hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [],
             sources: facts.sources)

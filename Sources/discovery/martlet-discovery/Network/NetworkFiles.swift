@@ -46,8 +46,9 @@ final class NetworkFiles {
         for record in NetworkFiles.records(at: ContainerNetwork.recordsFile)?.records ?? [] {
             network.records.apply(record.key, record.value)
         }
-        network.subnetInUse = NetworkFiles.lines(at: ContainerNetwork.subnetFile).first
-            .flatMap { AddressRange($0) }
+        let subnet = { NetworkFiles.lines(at: $0).first.flatMap { AddressRange($0) } }
+        network.subnetInUse = subnet(ContainerNetwork.subnetFile)
+        network.lastSubnet = subnet(ContainerNetwork.lastSubnetFile)
         save(network.records)
     }
 

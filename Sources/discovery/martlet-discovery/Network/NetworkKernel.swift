@@ -116,6 +116,7 @@ final class NetworkKernel {
         try keep(
             "/etc/containers/networks/\(wanted.subnet.podmanNetwork).json", wanted.podmanNetwork)
         try keep(NetworkKernel.podmanSettings, wanted.podmanSettings)
+        try keep(ContainerNetwork.lastSubnetFile, wanted.subnet.description)
         try keep(ContainerNetwork.subnetFile, wanted.subnet.description)
         network.subnetInUse = wanted.subnet
     }
