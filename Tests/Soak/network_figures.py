@@ -56,21 +56,30 @@ def measure_throughput() -> None:
     gateway = sh("n2", "ip -4 -brief address show martlet0").split()[2].removesuffix("/32")
     paths = [
         (enter("n1", "app"), enter("n2", "db"), query("service", "show", "db")["address"]),
+        (enter("n1", "app"), enter("n2", "db"), sh("n2", "podman exec db hostname -i")),
         (enter("n1"), enter("n2"), gateway),
     ]
     rounds = [[iperf(*path) for path in paths] for _ in range(ROUNDS)]
-    service, tunnel = (statistics.median(column) for column in zip(*rounds, strict=True))
+    service, direct, tunnel = (statistics.median(column) for column in zip(*rounds, strict=True))
     print(f"iperf3: service address {service:.0f} Mbit/s, bare tunnel {tunnel:.0f}: {service / tunnel:.2f}", flush=True)
+    print(f"iperf3: the container's own address {direct:.0f} Mbit/s", flush=True)
     martlet("unit", "destroy", "--yes", "app", "db")
 
 
 def grow(machines: int) -> None:
+    """The network's daemons pause meanwhile: each runs nft(8) for each new instance, and all share one host."""
+    names = [f"n{number}" for number in range(1, machines + 1)]
     config = (FOLDER / "cluster" / "worker.yaml").read_text()
-    for number in range(4, machines + 1):
-        add(f"n{number}", config)
+    for name in names[3:]:
+        add(name, config)
     until("all have tunnels", lambda: len(sh("n1", "wg show martlet0 peers").split()) == machines - 1, PATIENCE)
     files = [save(f"idle{number}@.service", IDLE) for number in range(machines)]
-    martlet("unit", "start", *files, "--timeout", f"{PATIENCE}s")
+    for name in names:
+        sh(name, f"systemctl stop {DAEMON}")
+    for first in range(0, machines, 4):
+        martlet("unit", "start", *files[first : first + 4], "--timeout", f"{PATIENCE}s")
+    for name in names:
+        sh(name, f"systemctl start {DAEMON}")
     until("it is healthy", lambda: (query("health") or {}).get("problems") == [], PATIENCE, pause=5)
 
 
