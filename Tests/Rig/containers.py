@@ -67,8 +67,8 @@ def setup():
     start_registry()
 
     def all_joined():
-        listed = martlet("machine", "list", check=False).stdout
-        return all(name in listed for name in [*MEMBERS, WORKER])
+        listed = json.loads(martlet("machine", "list", "--json", check=False).stdout or "[]")
+        return {row["machine"] for row in listed if row["there"]} == {*MEMBERS, WORKER}
 
     until("all machines are there", all_joined, patience=120)
     until("the cluster is healthy", lambda: martlet("status", check=False).returncode == 0, patience=60)

@@ -128,3 +128,4 @@ def cluster(members, workers=0, settings=(), cli=MARTLET, more=""):
         return len(voters) == members and status.get("versions") == {"1": members + workers}
 
     until("every machine has reported version 1", is_ready)
+    until("all take units", lambda: sum(row["there"] for row in query("machine", "list") or []) == members + workers)
