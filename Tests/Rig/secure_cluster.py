@@ -68,8 +68,8 @@ def await_voters(count):
 
 def await_machines(names):
     def question():
-        rows = operator("machine", "list", check=False).stdout.splitlines()
-        return set(names) <= {word for row in rows for word in row.split()}
+        rows = json.loads(operator("machine", "list", "--json", check=False).stdout or "[]")
+        return set(names) <= {row["machine"] for row in rows if row["there"]}
 
     until(f"{names} take units", question)
 

@@ -80,8 +80,9 @@ def await_machines(count: int) -> None:
 
 def join(names: list[str]) -> float:
     """Returns the time from the creation of the first worker until the last has reported its version."""
-    cluster(MEMBERS)
-    config = (FOLDER / "cluster" / "worker.yaml").read_text()
+    # One host cannot update the rules of so many machines while all units start; see network_figures.py.
+    cluster(MEMBERS, settings=["network: false", "firewall: false"])
+    config = (FOLDER / "cluster" / "worker.yaml").read_text().replace("  network: true\n  firewall: true\n", "")
     began = time.monotonic()
     for count, name in enumerate(names[MEMBERS:], MEMBERS + 1):
         add(name, config)
