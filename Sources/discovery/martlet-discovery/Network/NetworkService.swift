@@ -31,7 +31,7 @@ final class NetworkService: Service {
 
     private static let interval = Instant.Span.seconds(2)
     /// For so many intervals after its start, it waits for the store before it acts without.
-    private static let patience = 3
+    private static let startupWait = 3
     /// At every so many intervals it looks for what other programs have changed.
     private static let inspection = 15
     /// At every so many intervals it reads how many connections have failed.
@@ -81,7 +81,7 @@ final class NetworkService: Service {
         let isDue = !countConnections() || ticks % NetworkService.inspection == 0
         let changes = [
             probe(), network.records.review(), files.hasChanges,
-            isDue && kernel.inspect(&network), ticks <= NetworkService.patience,
+            isDue && kernel.inspect(&network), ticks <= NetworkService.startupWait,
             healthFailure != nil,
         ]
         if changes.contains(true) { reconcile() }
@@ -114,13 +114,13 @@ final class NetworkService: Service {
 
     private func reconcile() {
         files.refresh(&network) { (kernel.needsPublishedPorts, kernel.needsLinks) = (true, true) }
-        let isPatient =
-            publisher != nil && ticks < NetworkService.patience && !network.settings.isOff
+        let waitsForStore =
+            publisher != nil && ticks < NetworkService.startupWait && !network.settings.isOff
         // The rules of the last process are newer than its saved records.
-        if isPatient, !unread.isEmpty, kernel.hasEarlierRules { return }
+        if waitsForStore, !unread.isEmpty, kernel.hasEarlierRules { return }
         let hadTunnel = kernel.tunnel != nil
         // A first firewall would shut out the other machines until the plan lists them.
-        let holdsFirewall = isPatient && !network.isInPlan
+        let holdsFirewall = waitsForStore && !network.isInPlan
         report(kernel.apply(&network, holdsFirewall: holdsFirewall) ?? network.obstacle)
         if !hadTunnel { _ = probe() }
         publisher?.set(
@@ -131,7 +131,7 @@ final class NetworkService: Service {
         let isSettled = network.settings.wantsNetwork ? kernel.tunnel != nil : !holdsFirewall
         if isReady {
             context.report(summary)
-        } else if isSettled || isNewCluster || !isPatient || healthFailure != nil {
+        } else if isSettled || isNewCluster || !waitsForStore || healthFailure != nil {
             isReady = true
             context.ready(summary)
         }
