@@ -1505,7 +1505,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[13] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[14] =
 {
   {
     "id",
@@ -1663,6 +1663,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "runs_projects",
+    20,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, runs_projects),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -1676,13 +1688,15 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
   5,   /* field[5] = memory */
+  13,   /* field[13] = runs_projects */
   11,   /* field[11] = runs_rollouts */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 13 }
+  { 20, 13 },
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1692,10 +1706,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  13,
+  14,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  1,  martlet__scheduler__machine_record__number_ranges,
+  2,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -11,6 +11,8 @@ package enum ClusterRecord: Equatable, Sendable {
     case verdict(of: String, Verdict?)
     case job(String, JobRecord?)
     case rollingUpdate(of: String, RolloutRecord?)
+    case project(String, ProjectRecord?)
+    case projectUnit(String, ProjectUnit?)
     case volume(VolumeRecord, isStored: Bool)
     case machine(String, MachineRecord?)
     case mark(of: String, MachineMark?)
@@ -50,6 +52,10 @@ package enum ClusterRecord: Equatable, Sendable {
         case .verdicts: return .verdict(of: name, Verdict(stored: value))
         case .jobs: return .job(name, JobRecord(stored: value))
         case .rollingUpdates: return .rollingUpdate(of: name, RolloutRecord(stored: value))
+        case .projects:
+            return name.hasSuffix(":")
+                ? .project(String(name.dropLast()), ProjectRecord(stored: value))
+                : .projectUnit(name, ProjectUnit(stored: value))
         case .volumes:
             return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
         case .machines: return .machine(name, MachineRecord(stored: value))

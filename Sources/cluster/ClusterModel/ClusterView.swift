@@ -16,6 +16,11 @@ package struct ClusterView: Equatable, Sendable {
     package private(set) var verdicts: [String: Verdict] = [:]
     package var jobs: [String: JobRecord] = [:]
     package var rollingUpdates: [String: RolloutRecord] = [:]
+    package var projects: [String: ProjectRecord] = [:]
+    /// By the unit's name.
+    package var projectUnits: [String: ProjectUnit] = [:]
+    /// The mod revisions of `projects`.
+    package private(set) var projectRevisions: [String: Int64] = [:]
     package var bans: [String: BanRecord] = [:]
     /// Sorted by key; nil until they have been read.
     package var volumes: [VolumeRecord]?
@@ -58,7 +63,11 @@ package struct ClusterView: Equatable, Sendable {
         if pair.key == SystemKeys.networkHead {
             networkRevision = value == nil ? 0 : pair.modRevision
         }
-        apply(pair.key, value)
+        let record = ClusterRecord(key: pair.key, value: value)
+        if case .project(let name, _)? = record {
+            projectRevisions[name] = value == nil ? nil : pair.modRevision
+        }
+        if let record { apply(record) }
     }
 
     package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
@@ -75,6 +84,8 @@ package struct ClusterView: Equatable, Sendable {
         case .verdict(let unit, let verdict): verdicts[unit] = verdict
         case .job(let unit, let record): jobs[unit] = record
         case .rollingUpdate(let unit, let record): rollingUpdates[unit] = record
+        case .project(let name, let record): projects[name] = record
+        case .projectUnit(let unit, let record): projectUnits[unit] = record
         case .volume(let record, let isStored): set(record, isStored: isStored)
         case .machine(let name, let record): machines[name] = record
         case .mark(let name, let mark): marks[name] = mark
@@ -104,6 +115,7 @@ package struct ClusterView: Equatable, Sendable {
         case .verdicts: verdicts = [:]
         case .jobs: jobs = [:]
         case .rollingUpdates: rollingUpdates = [:]
+        case .projects: (projects, projectUnits, projectRevisions) = ([:], [:], [:])
         case .volumes: volumes = []
         case .services: instances = [:]
         case .machines: machines = [:]

@@ -3,6 +3,7 @@ internal import Wire
 /// A range of system keys that is read, watched and permitted as a whole; see proto/.
 package enum RecordKind: CaseIterable, Sendable {
     case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
+    case projects
     case volumes, reboots, updates, provisioning, nodes, health, network
 
     /// What every question about units and machines needs.
@@ -25,6 +26,7 @@ package enum RecordKind: CaseIterable, Sendable {
         case .marks: SystemKeys.machineMarks
         case .jobs: SystemKeys.jobs
         case .rollingUpdates: SystemKeys.rollouts
+        case .projects: SystemKeys.projects
         case .volumes: SystemKeys.volumes
         case .reboots: SystemKeys.reboots
         case .updates: SystemKeys.updates
@@ -40,7 +42,7 @@ package enum RecordKind: CaseIterable, Sendable {
     package func prefix(of namespace: String?) -> [UInt8]? {
         guard let namespace else { return prefix }
         switch self {
-        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .volumes:
+        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .volumes:
             return prefix + Array("\(namespace):".utf8)
         case .assignments: return nil
         case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health,

@@ -21,6 +21,8 @@ package enum SystemKeys {
     package static let volumes = key("volumes/")
     package static let rollouts = key("rollouts/")
     package static let jobs = key("jobs/")
+    /// See proto/project.proto.
+    package static let projects = key("projects/")
     /// See proto/health.proto.
     package static let health = key("health/")
     package static let nameConflicts = key("health/conflicts/")

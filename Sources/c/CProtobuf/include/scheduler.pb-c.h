@@ -355,10 +355,14 @@ struct  Martlet__Scheduler__MachineRecord
    * It starts containers on the container network (network.proto).
    */
   protobuf_c_boolean has_network;
+  /*
+   * Its scheduler deploys projects when it leads (project.proto), and runs their units.
+   */
+  protobuf_c_boolean runs_projects;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0 }
 
 
 /*

@@ -626,6 +626,8 @@ package struct MachineRecord: WireMessage {
     package var runsRollouts: Bool
     /// It starts containers on the container network (network.proto).
     package var hasNetwork: Bool
+    /// Its scheduler deploys projects when it leads (project.proto), and runs their units.
+    package var runsProjects: Bool
 
     package init() { self.init(id: "") }
 
@@ -642,7 +644,8 @@ package struct MachineRecord: WireMessage {
         inventory: VolumeInventory? = nil,
         health: MachineHealth? = nil,
         runsRollouts: Bool = false,
-        hasNetwork: Bool = false
+        hasNetwork: Bool = false,
+        runsProjects: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -657,6 +660,7 @@ package struct MachineRecord: WireMessage {
         self.health = health
         self.runsRollouts = runsRollouts
         self.hasNetwork = hasNetwork
+        self.runsProjects = runsProjects
     }
 }
 
@@ -691,6 +695,7 @@ extension MachineRecord: @unsafe Packed {
         health = unsafe MachineHealth?(unpacking: raw.health)
         runsRollouts = unsafe raw.runs_rollouts != 0
         hasNetwork = unsafe raw.has_network != 0
+        runsProjects = unsafe raw.runs_projects != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -708,6 +713,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.health = arena.copy(health)
         unsafe raw.runs_rollouts = runsRollouts ? 1 : 0
         unsafe raw.has_network = hasNetwork ? 1 : 0
+        unsafe raw.runs_projects = runsProjects ? 1 : 0
     }
 }
 

@@ -1,0 +1,451 @@
+// Made by proto/generate from proto/project.proto. Do not edit.
+
+package import Base
+internal import CProtobuf
+
+public enum ProjectPhase: RawRepresentable, Hashable, Sendable {
+    /// To DEPLOYED, or to ROLLING_BACK if a service does not become healthy.
+    case deploying
+    case deployed
+    /// To ROLLED_BACK.
+    case rollingBack
+    case rolledBack
+    /// To DEPLOYED without services, or the record is deleted if it has no volumes.
+    case removing
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .deploying
+        case 1: self = .deployed
+        case 2: self = .rollingBack
+        case 3: self = .rolledBack
+        case 4: self = .removing
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .deploying: 0
+        case .deployed: 1
+        case .rollingBack: 2
+        case .rolledBack: 3
+        case .removing: 4
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+/// What the latest deployment does to a service's unit.
+public enum ServiceChange: RawRepresentable, Hashable, Sendable {
+    case keep
+    case add
+    case update
+    case remove
+    /// The service belongs to the project, but the deployment neither changes nor judges it.
+    case ignore
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .keep
+        case 1: self = .add
+        case 2: self = .update
+        case 3: self = .remove
+        case 4: self = .ignore
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .keep: 0
+        case .add: 1
+        case .update: 2
+        case .remove: 3
+        case .ignore: 4
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+public enum ServiceStep: RawRepresentable, Hashable, Sendable {
+    /// The unit is as it was before the deployment.
+    case notApplied
+    case applied
+    case restored
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .notApplied
+        case 1: self = .applied
+        case 2: self = .restored
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .notApplied: 0
+        case .applied: 1
+        case .restored: 2
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+/// Compose's conditions of depends_on.
+public enum DependencyCondition: RawRepresentable, Hashable, Sendable {
+    case serviceStarted
+    case serviceHealthy
+    case serviceCompleted
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .serviceStarted
+        case 1: self = .serviceHealthy
+        case 2: self = .serviceCompleted
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .serviceStarted: 0
+        case .serviceHealthy: 1
+        case .serviceCompleted: 2
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+package struct ServiceDependency: WireMessage {
+    /// The name of a ProjectService.
+    package var service: String
+    package var condition: DependencyCondition
+
+    package init() { self.init(service: "") }
+
+    package init(
+        service: String = "", condition: DependencyCondition = DependencyCondition(rawValue: 0)
+    ) {
+        self.service = service
+        self.condition = condition
+    }
+}
+
+extension ServiceDependency {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ServiceDependency: @unsafe Packed {
+    static var name: StaticString { "ServiceDependency" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ServiceDependency>) {
+        unsafe martlet__project__service_dependency__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Project__ServiceDependency) {
+        self.init()
+        service = unsafe String(unpacking: raw.service)
+        condition = unsafe DependencyCondition(rawValue: Int32(bitPattern: raw.condition.rawValue))
+    }
+
+    func pack(into raw: inout Martlet__Project__ServiceDependency, _ arena: Arena) {
+        unsafe raw.service = arena.copy(service)
+        unsafe raw.condition = .init(rawValue: UInt32(bitPattern: condition.rawValue))
+    }
+}
+
+/// A service has two entries while its unit gets another name.
+package struct ProjectService: WireMessage {
+    /// As in the Compose file.
+    package var name: String
+    /// With its namespace.
+    package var unit: String
+    package var dependencies: [ServiceDependency]
+    package var change: ServiceChange
+    package var step: ServiceStep
+    /// Units that are removed and have its volumes or ports. They never run at the same time as it.
+    package var replaces: [String]
+    /// It was not healthy before the deployment either.
+    package var wasFailing: Bool
+    /// RolloutRecord.since of the unit's earlier rolling update, which says nothing about this one.
+    package var earlierUpdate: UInt64
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        unit: String = "",
+        dependencies: [ServiceDependency] = [],
+        change: ServiceChange = ServiceChange(rawValue: 0),
+        step: ServiceStep = ServiceStep(rawValue: 0),
+        replaces: [String] = [],
+        wasFailing: Bool = false,
+        earlierUpdate: UInt64 = 0
+    ) {
+        self.name = name
+        self.unit = unit
+        self.dependencies = dependencies
+        self.change = change
+        self.step = step
+        self.replaces = replaces
+        self.wasFailing = wasFailing
+        self.earlierUpdate = earlierUpdate
+    }
+}
+
+extension ProjectService {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectService: @unsafe Packed {
+    static var name: StaticString { "ProjectService" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectService>) {
+        unsafe martlet__project__project_service__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Project__ProjectService) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        unit = unsafe String(unpacking: raw.unit)
+        dependencies = unsafe Array(unpacking: raw.dependencies, raw.n_dependencies)
+        change = unsafe ServiceChange(rawValue: Int32(bitPattern: raw.change.rawValue))
+        step = unsafe ServiceStep(rawValue: Int32(bitPattern: raw.step.rawValue))
+        replaces = unsafe Array(unpacking: raw.replaces, raw.n_replaces)
+        wasFailing = unsafe raw.was_failing != 0
+        earlierUpdate = unsafe raw.earlier_update
+    }
+
+    func pack(into raw: inout Martlet__Project__ProjectService, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.n_dependencies = dependencies.count
+        unsafe raw.dependencies = arena.copy(dependencies)
+        unsafe raw.change = .init(rawValue: UInt32(bitPattern: change.rawValue))
+        unsafe raw.step = .init(rawValue: UInt32(bitPattern: step.rawValue))
+        unsafe raw.n_replaces = replaces.count
+        unsafe raw.replaces = arena.copy(replaces)
+        unsafe raw.was_failing = wasFailing ? 1 : 0
+        unsafe raw.earlier_update = earlierUpdate
+    }
+}
+
+package struct ProjectRecord: WireMessage {
+    /// It rises with each deployment.
+    package var version: UInt64
+    package var phase: ProjectPhase
+    package var services: [ProjectService]
+    /// When the phase began, in nanoseconds since 1970.
+    package var since: UInt64
+    /// Why it is rolled back; human-readable.
+    package var cause: String
+    /// The unit that has failed, its machine, and its last log lines.
+    package var failedUnit: String
+    package var failedMachine: String
+    package var log: [String]
+    /// What is not healthy although the phase is final; human-readable.
+    package var unhealthy: String
+    /// The secrets that deployments have stored, without the namespace. Each value has its own
+    /// name.
+    package var secrets: [String]
+    /// Tells this deployment from one with the same version in a project that was removed.
+    package var id: UInt64
+    /// The volumes that belong to the project. The record outlives its services while there are
+    /// any.
+    package var volumes: [String]
+
+    package init() { self.init(version: 0) }
+
+    package init(
+        version: UInt64 = 0,
+        phase: ProjectPhase = ProjectPhase(rawValue: 0),
+        services: [ProjectService] = [],
+        since: UInt64 = 0,
+        cause: String = "",
+        failedUnit: String = "",
+        failedMachine: String = "",
+        log: [String] = [],
+        unhealthy: String = "",
+        secrets: [String] = [],
+        id: UInt64 = 0,
+        volumes: [String] = []
+    ) {
+        self.version = version
+        self.phase = phase
+        self.services = services
+        self.since = since
+        self.cause = cause
+        self.failedUnit = failedUnit
+        self.failedMachine = failedMachine
+        self.log = log
+        self.unhealthy = unhealthy
+        self.secrets = secrets
+        self.id = id
+        self.volumes = volumes
+    }
+}
+
+extension ProjectRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectRecord: @unsafe Packed {
+    static var name: StaticString { "ProjectRecord" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectRecord>) {
+        unsafe martlet__project__project_record__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Project__ProjectRecord) {
+        self.init()
+        version = unsafe raw.version
+        phase = unsafe ProjectPhase(rawValue: Int32(bitPattern: raw.phase.rawValue))
+        services = unsafe Array(unpacking: raw.services, raw.n_services)
+        since = unsafe raw.since
+        cause = unsafe String(unpacking: raw.cause)
+        failedUnit = unsafe String(unpacking: raw.failed_unit)
+        failedMachine = unsafe String(unpacking: raw.failed_machine)
+        log = unsafe Array(unpacking: raw.log, raw.n_log)
+        unhealthy = unsafe String(unpacking: raw.unhealthy)
+        secrets = unsafe Array(unpacking: raw.secrets, raw.n_secrets)
+        id = unsafe raw.id
+        volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
+    }
+
+    func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: Arena) {
+        unsafe raw.version = version
+        unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
+        unsafe raw.n_services = services.count
+        unsafe raw.services = arena.copy(services)
+        unsafe raw.since = since
+        unsafe raw.cause = arena.copy(cause)
+        unsafe raw.failed_unit = arena.copy(failedUnit)
+        unsafe raw.failed_machine = arena.copy(failedMachine)
+        unsafe raw.n_log = log.count
+        unsafe raw.log = arena.copy(log)
+        unsafe raw.unhealthy = arena.copy(unhealthy)
+        unsafe raw.n_secrets = secrets.count
+        unsafe raw.secrets = arena.copy(secrets)
+        unsafe raw.id = id
+        unsafe raw.n_volumes = volumes.count
+        unsafe raw.volumes = arena.copy(volumes)
+    }
+}
+
+/// The part of a UnitWish that a deployment sets.
+package struct ProjectUnitState: WireMessage {
+    package var text: String
+    /// As in UnitWish.
+    package var count: UInt32
+    /// The number of its UnitTarget.
+    package var target: Int32
+    package var restarts: UInt64
+
+    package init() { self.init(text: "") }
+
+    package init(text: String = "", count: UInt32 = 0, target: Int32 = 0, restarts: UInt64 = 0) {
+        self.text = text
+        self.count = count
+        self.target = target
+        self.restarts = restarts
+    }
+}
+
+extension ProjectUnitState {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectUnitState: @unsafe Packed {
+    static var name: StaticString { "ProjectUnitState" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnitState>) {
+        unsafe martlet__project__project_unit_state__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Project__ProjectUnitState) {
+        self.init()
+        text = unsafe String(unpacking: raw.text)
+        count = unsafe raw.count
+        target = unsafe raw.target
+        restarts = unsafe raw.restarts
+    }
+
+    func pack(into raw: inout Martlet__Project__ProjectUnitState, _ arena: Arena) {
+        unsafe raw.text = arena.copy(text)
+        unsafe raw.count = count
+        unsafe raw.target = target
+        unsafe raw.restarts = restarts
+    }
+}
+
+package struct ProjectUnit: WireMessage {
+    /// Absent for a unit that is removed.
+    package var wanted: ProjectUnitState?
+    /// What a rollback returns to. Absent for a unit that is added.
+    package var before: ProjectUnitState?
+
+    package init() { self.init(wanted: nil) }
+
+    package init(wanted: ProjectUnitState? = nil, before: ProjectUnitState? = nil) {
+        self.wanted = wanted
+        self.before = before
+    }
+}
+
+extension ProjectUnit {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectUnit: @unsafe Packed {
+    static var name: StaticString { "ProjectUnit" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnit>) {
+        unsafe martlet__project__project_unit__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Project__ProjectUnit) {
+        self.init()
+        wanted = unsafe ProjectUnitState?(unpacking: raw.wanted)
+        before = unsafe ProjectUnitState?(unpacking: raw.before)
+    }
+
+    func pack(into raw: inout Martlet__Project__ProjectUnit, _ arena: Arena) {
+        unsafe raw.wanted = arena.copy(wanted)
+        unsafe raw.before = arena.copy(before)
+    }
+}
