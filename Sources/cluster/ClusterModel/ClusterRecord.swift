@@ -31,6 +31,8 @@ package enum ClusterRecord: Equatable, Sendable {
     case networkStatus(of: String, NetworkStatus?)
     /// `NetworkPlan` decodes these.
     case networkPlan(key: [UInt8], value: [UInt8]?)
+    /// `IngressRecords` decodes these.
+    case ingress(key: [UInt8], value: [UInt8]?)
 
     /// `value` is nil for a deleted key. Fails for a key that this version does not know.
     package init?(key: [UInt8], value: [UInt8]?) {
@@ -77,6 +79,7 @@ package enum ClusterRecord: Equatable, Sendable {
                 ? String(decoding: key.dropFirst(prefix.count), as: UTF8.self) : nil
         }
         if key.starts(with: SystemKeys.networkPlan) { return .networkPlan(key: key, value: value) }
+        if IngressRecords.owns(key) { return .ingress(key: key, value: value) }
         if let machine = name(SystemKeys.networkStatuses) {
             return .networkStatus(of: machine, NetworkStatus(stored: value))
         }

@@ -43,6 +43,7 @@ package struct ClusterView: Equatable, Sendable {
     /// The mod revision of the plan's head.
     package private(set) var networkRevision: Int64 = 0
     package var networkStatuses: [String: NetworkStatus] = [:]
+    package var ingress = IngressRecords()
 
     package var problemRecords: [String: ProblemRecord] = [:]
     package var webhookStatus: WebhookStatus?
@@ -103,6 +104,7 @@ package struct ClusterView: Equatable, Sendable {
         case .caRotation(let isUnfinished): isRotatingCA = isUnfinished
         case .networkStatus(let name, let status): networkStatuses[name] = status
         case .networkPlan(let key, let value): network.apply(key, value)
+        case .ingress(let key, let value): ingress.apply(key, value)
         }
     }
 
@@ -121,7 +123,9 @@ package struct ClusterView: Equatable, Sendable {
         case .machines: machines = [:]
         case .marks: marks = [:]
         case .nodes: nodes = [:]
-        case .network: (network, networkStatuses, networkRevision) = (NetworkPlan(), [:], 0)
+        case .network:
+            (network, networkStatuses, networkRevision) = (NetworkPlan(), [:], 0)
+            ingress = IngressRecords()
         case .provisioning: provisioning = [:]
         case .reboots: rebootLocks = [:]
         case .updates:

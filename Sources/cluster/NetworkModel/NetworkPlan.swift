@@ -21,6 +21,7 @@ package struct NetworkPlan: Equatable, Sendable {
     package private(set) var range: AddressRange?
     package var peers: [String: NetworkPeer] = [:]
     package var services: [ServiceID: ServiceRecord] = [:]
+    package var ingress: IngressHead?
 
     package init() {}
 
@@ -33,6 +34,8 @@ package struct NetworkPlan: Equatable, Sendable {
         }
         if key == SystemKeys.networkHead {
             head = value.flatMap { try? NetworkHead(decoding: $0.span) }
+        } else if key == SystemKeys.ingressHead {
+            ingress = value.flatMap { try? IngressHead(decoding: $0.span) }
         } else if let machine = name(SystemKeys.networkPeers) {
             peers[machine] = value.flatMap { try? NetworkPeer(decoding: $0.span) }
         } else if let id = name(SystemKeys.serviceRecords).map({ ServiceID($0) }) {
@@ -52,6 +55,7 @@ package struct NetworkPlan: Equatable, Sendable {
 
     package var keys: [[UInt8]] {
         (head == nil ? [] : [SystemKeys.networkHead])
+            + (ingress == nil ? [] : [SystemKeys.ingressHead])
             + peers.keys.sorted().map(NetworkPlan.key(ofPeer:))
             + services.keys.sorted().map(NetworkPlan.key(of:))
     }

@@ -57,6 +57,13 @@ package struct ServiceOption: Sendable {
             default: "none"
         ) { $0.addTags($2) },
         ServiceOption(
+            "Domain",
+            "Domains at which the ingress serves the service over HTTPS. The service itself speaks "
+                + "HTTP. Each assignment adds to the list, and an empty value resets it.",
+            values: "up to \(ServiceDomain.limit) of HOST or HOST/PATH, separated by spaces",
+            default: "none"
+        ) { $0.addDomains($2) },
+        ServiceOption(
             "Weight",
             "The instance's share of new connections, relative to the other instances. SRV records "
                 + "carry it unchanged; routes treat weights above 1000 as 1000.",
@@ -160,6 +167,11 @@ extension ServiceRegistration {
             return "unknown option '\(key)'; use one of \(names)"
         }
         guard !option.set(&self, key, value) else { return nil }
+        for word in value.split(whereSeparator: \.isWhitespace) where key == "Domain" {
+            do { _ = try ServiceDomain(String(word)) } catch {
+                return "invalid domain '\(word)': \(error)"
+            }
+        }
         return "invalid value '\(value)' for \(key)=; expected \(option.values)"
     }
 
@@ -175,6 +187,17 @@ extension ServiceRegistration {
         labels.removeAll { $0.name == name }
         guard !name.isEmpty, labels.count < Limits.labels else { return false }
         labels.append(ServiceLabel(name: name, value: value))
+        return true
+    }
+
+    fileprivate mutating func addDomains(_ value: String) -> Bool {
+        guard !value.isEmpty else { return assign([], to: \.domains) }
+        for word in value.split(whereSeparator: \.isWhitespace) {
+            guard let domain = try? ServiceDomain(String(word)) else { return false }
+            if domains.contains(domain) { continue }
+            guard domains.count < ServiceDomain.limit else { return false }
+            domains.append(domain)
+        }
         return true
     }
 

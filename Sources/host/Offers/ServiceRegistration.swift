@@ -17,6 +17,7 @@ package struct ServiceRegistration: Equatable, Sendable {
     package var minimum: UInt32 = 0
     package var zone = ""
     package var labels: [ServiceLabel] = []
+    package var domains: [ServiceDomain] = []
     package var check = Check.tcp
     package var probeSettings = ProbeSettings()
     package var drain = Limits.drain

@@ -64,6 +64,9 @@ package struct ServiceSections {
 
     private mutating func finish(_ section: Section) {
         var offer = section.service
+        guard offer.domains.isEmpty || offer.transport == .tcp else {
+            return report("Domain= needs a TCP port", at: section.place)
+        }
         if section.hasAutomaticPort, offer.port == 0 {
             if ServiceRegistration.isName(offer.name) { declared.append(offer) }
             return

@@ -41,6 +41,18 @@ package enum SystemKeys {
     package static let networkHead = key("network/plan/head")
     package static let networkPeers = key("network/plan/peers/")
     package static let serviceRecords = key("network/plan/services/")
+    /// See proto/ingress.proto.
+    package static let ingressHead = key("network/plan/ingress")
+    package static let ingress = key("network/ingress/")
+    package static let domains = key("network/ingress/domains/")
+    package static let ingressSettings = key("network/ingress/settings")
+    package static let acmeAccount = key("network/ingress/account")
+    package static let certificateOrders = key("network/ingress/orders/")
+    package static let domainCertificates = key("network/ingress/certificates/")
+    package static let floatingAddress = key("network/ingress/floating")
+    package static let ingressStatuses = key("network/ingress-status/")
+    package static let ingressKeys = key("secrets/.ingress/")
+    package static let acmeAccountKey = key("secrets/.acme-account")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")
