@@ -44,7 +44,7 @@ private let methods: [Wire::Method] = (Int32(0)..<512).compactMap { number in
     private func isElsewhere(_ method: Wire::Method) -> Bool {
         switch method {
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
-            .machineDiagnostics, .machineTunnel,
+            .machineDiagnostics, .machineTunnel, .imageUpload, .imageFetch,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .recoveryStatus, .recover, .joinNewCa, .peerSecretsKeys:

@@ -1505,7 +1505,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[14] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[15] =
 {
   {
     "id",
@@ -1664,6 +1664,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
+    "keeps_images",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, keeps_images),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
     "runs_projects",
     20,
     PROTOBUF_C_LABEL_NONE,
@@ -1684,19 +1696,21 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   10,   /* field[10] = health */
   0,   /* field[0] = id */
   9,   /* field[9] = inventory */
+  13,   /* field[13] = keeps_images */
   3,   /* field[3] = labels */
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
   5,   /* field[5] = memory */
-  13,   /* field[13] = runs_projects */
+  14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[2 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[3 + 1] =
 {
   { 1, 0 },
-  { 20, 13 },
-  { 0, 14 }
+  { 17, 13 },
+  { 20, 14 },
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1706,10 +1720,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  14,
+  15,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  2,  martlet__scheduler__machine_record__number_ranges,
+  3,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -621,7 +621,7 @@ const ProtobufCEnumDescriptor martlet__wire__frame_flag__descriptor =
   martlet__wire__frame_flag__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[88] =
+static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[90] =
 {
   { "METHOD_NONE", "MARTLET__WIRE__METHOD__METHOD_NONE", 0 },
   { "PUT", "MARTLET__WIRE__METHOD__PUT", 1 },
@@ -697,6 +697,8 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[88]
   { "MACHINE_INPUT", "MARTLET__WIRE__METHOD__MACHINE_INPUT", 147 },
   { "MACHINE_DIAGNOSTICS", "MARTLET__WIRE__METHOD__MACHINE_DIAGNOSTICS", 148 },
   { "MACHINE_TUNNEL", "MARTLET__WIRE__METHOD__MACHINE_TUNNEL", 149 },
+  { "IMAGE_UPLOAD", "MARTLET__WIRE__METHOD__IMAGE_UPLOAD", 156 },
+  { "IMAGE_FETCH", "MARTLET__WIRE__METHOD__IMAGE_FETCH", 157 },
   { "UPDATE_STATUS", "MARTLET__WIRE__METHOD__UPDATE_STATUS", 160 },
   { "UPDATE_INSTALL", "MARTLET__WIRE__METHOD__UPDATE_INSTALL", 161 },
   { "UPDATE_REBOOT", "MARTLET__WIRE__METHOD__UPDATE_REBOOT", 162 },
@@ -713,9 +715,9 @@ static const ProtobufCEnumValue martlet__wire__method__enum_values_by_number[88]
   { "JOIN_NEW_CA", "MARTLET__WIRE__METHOD__JOIN_NEW_CA", 180 },
 };
 static const ProtobufCIntRange martlet__wire__method__value_ranges[] = {
-{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{160, 74},{176, 83},{0, 88}
+{0, 0},{16, 8},{24, 14},{64, 33},{80, 35},{96, 38},{128, 57},{144, 68},{156, 74},{160, 76},{176, 85},{0, 90}
 };
-static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[88] =
+static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[90] =
 {
   { "ALARMS", 57 },
   { "AUTHENTICATE", 38 },
@@ -730,9 +732,11 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "DIGEST", 58 },
   { "ELECTION_LEADER", 30 },
   { "ELECTION_OBSERVE", 31 },
-  { "JOIN", 84 },
-  { "JOIN_NEW_CA", 87 },
-  { "JOIN_STATUS", 83 },
+  { "IMAGE_FETCH", 75 },
+  { "IMAGE_UPLOAD", 74 },
+  { "JOIN", 86 },
+  { "JOIN_NEW_CA", 89 },
+  { "JOIN_STATUS", 85 },
   { "LEASE_GRANT", 8 },
   { "LEASE_KEEP_ALIVE", 10 },
   { "LEASE_KEEP_ALIVE_MANY", 13 },
@@ -765,8 +769,8 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "QUOTA_SET", 55 },
   { "RANGE", 2 },
   { "RECORDING", 61 },
-  { "RECOVER", 86 },
-  { "RECOVERY_STATUS", 85 },
+  { "RECOVER", 88 },
+  { "RECOVERY_STATUS", 87 },
   { "RESIGN", 21 },
   { "ROLE_ADD", 49 },
   { "ROLE_DELETE", 52 },
@@ -787,15 +791,15 @@ static const ProtobufCEnumValueIndex martlet__wire__method__enum_values_by_name[
   { "TREE_WATCH", 36 },
   { "TXN", 4 },
   { "UNLOCK", 18 },
-  { "UPDATE_CHECK", 78 },
-  { "UPDATE_FETCH", 81 },
-  { "UPDATE_HOLD", 79 },
-  { "UPDATE_INSTALL", 75 },
-  { "UPDATE_PROBE", 82 },
-  { "UPDATE_REBOOT", 76 },
-  { "UPDATE_ROLLBACK", 77 },
-  { "UPDATE_STATUS", 74 },
-  { "UPDATE_UPLOAD", 80 },
+  { "UPDATE_CHECK", 80 },
+  { "UPDATE_FETCH", 83 },
+  { "UPDATE_HOLD", 81 },
+  { "UPDATE_INSTALL", 77 },
+  { "UPDATE_PROBE", 84 },
+  { "UPDATE_REBOOT", 78 },
+  { "UPDATE_ROLLBACK", 79 },
+  { "UPDATE_STATUS", 76 },
+  { "UPDATE_UPLOAD", 82 },
   { "USER_ADD", 42 },
   { "USER_DELETE", 45 },
   { "USER_GET", 43 },
@@ -813,11 +817,11 @@ const ProtobufCEnumDescriptor martlet__wire__method__descriptor =
   "Method",
   "Martlet__Wire__Method",
   "martlet.wire",
-  88,
+  90,
   martlet__wire__method__enum_values_by_number,
-  88,
+  90,
   martlet__wire__method__enum_values_by_name,
-  10,
+  11,
   martlet__wire__method__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

@@ -14,6 +14,10 @@ package enum ClusterRecord: Equatable, Sendable {
     case project(String, ProjectRecord?)
     case projectUnit(String, ProjectUnit?)
     case volume(VolumeRecord, isStored: Bool)
+    /// `ImageRecords` decodes these.
+    case pushedImages(key: [UInt8], value: [UInt8]?)
+    /// The name is "UNIT/VERSION".
+    case imagePin(String, digest: String?)
     case machine(String, MachineRecord?)
     case mark(of: String, MachineMark?)
     case reboot(of: String, RebootRecord?)
@@ -60,6 +64,9 @@ package enum ClusterRecord: Equatable, Sendable {
                 : .projectUnit(name, ProjectUnit(stored: value))
         case .volumes:
             return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
+        case .pushedImages: return .pushedImages(key: key, value: value)
+        case .imagePins:
+            return .imagePin(name, digest: value.map { String(decoding: $0, as: UTF8.self) })
         case .machines: return .machine(name, MachineRecord(stored: value))
         case .marks: return .mark(of: name, MachineMark(stored: value))
         case .reboots: return .reboot(of: name, RebootRecord(stored: value))

@@ -24,6 +24,9 @@ package struct ClusterView: Equatable, Sendable {
     package var bans: [String: BanRecord] = [:]
     /// Sorted by key; nil until they have been read.
     package var volumes: [VolumeRecord]?
+    package var pushedImages = ImageRecords()
+    /// The digests that versions of units run, by "UNIT/VERSION".
+    package var imagePins: [String: String] = [:]
     package var instances: [InstanceID: Instance] = [:]
 
     /// The machines that are online. A worker sees only itself here and in `rebootLocks`.
@@ -89,6 +92,8 @@ package struct ClusterView: Equatable, Sendable {
         case .projectUnit(let unit, let record): projectUnits[unit] = record
         case .volume(let record, let isStored): set(record, isStored: isStored)
         case .machine(let name, let record): machines[name] = record
+        case .pushedImages(let key, let value): pushedImages.apply(key, value)
+        case .imagePin(let name, let digest): imagePins[name] = digest
         case .mark(let name, let mark): marks[name] = mark
         case .reboot(let name, let record): rebootLocks[name] = record
         case .update(let name, let record): updateRecords[name] = record
@@ -121,6 +126,8 @@ package struct ClusterView: Equatable, Sendable {
         case .volumes: volumes = []
         case .services: instances = [:]
         case .machines: machines = [:]
+        case .pushedImages: pushedImages = ImageRecords()
+        case .imagePins: imagePins = [:]
         case .marks: marks = [:]
         case .nodes: nodes = [:]
         case .network:

@@ -2,6 +2,7 @@ internal import Wire
 
 /// A range of system keys that is read, watched and permitted as a whole; see proto/.
 package enum RecordKind: CaseIterable, Sendable {
+    case pushedImages, imagePins
     case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
     case projects
     case volumes, reboots, updates, provisioning, nodes, health, network
@@ -17,6 +18,8 @@ package enum RecordKind: CaseIterable, Sendable {
 
     package var prefix: [UInt8] {
         switch self {
+        case .pushedImages: SystemKeys.pushedImages
+        case .imagePins: SystemKeys.imagePins
         case .reports: SystemKeys.reports
         case .assignments: SystemKeys.assignments
         case .units: SystemKeys.units
@@ -45,6 +48,8 @@ package enum RecordKind: CaseIterable, Sendable {
         case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .volumes:
             return prefix + Array("\(namespace):".utf8)
         case .assignments: return nil
+        case .pushedImages: return prefix
+        case .imagePins: return prefix + Array("\(namespace):".utf8)
         case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health,
             .network:
             return prefix

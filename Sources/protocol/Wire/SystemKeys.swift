@@ -53,6 +53,12 @@ package enum SystemKeys {
     package static let ingressStatuses = key("network/ingress-status/")
     package static let ingressKeys = key("secrets/.ingress/")
     package static let acmeAccountKey = key("secrets/.acme-account")
+    /// See proto/image.proto.
+    package static let pushedImages = key("pushed/")
+    package static let imageNames = key("pushed/names/")
+    package static let memberBlobs = key("pushed/members/")
+    package static let workerBlobs = key("pushed/workers/")
+    package static let imagePins = key("images/")
     /// Of martlet-update; see proto/update.proto.
     package static let updates = key("updates/")
     package static let updateRecords = key("updates/machines/")

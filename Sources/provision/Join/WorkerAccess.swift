@@ -12,7 +12,7 @@ package struct WorkerAccess: Equatable, Sendable {
 
     /// What discovery reads, the CAs and revocations, and the member list for following the members.
     package static let sharedPermissions = [
-        Permission(space: .cluster, right: .inspect),
+        Permission(space: .cluster, right: .inspect), prefix(SystemKeys.pushedImages, .read),
         prefix(SystemKeys.services, .read), prefix(SystemKeys.nodes, .read),
         prefix(SystemKeys.trust, .read), prefix(SystemKeys.networkPlan, .read),
         Permission(space: .treePaths, mode: .read, key: Array("/skydns".utf8)),
@@ -52,7 +52,7 @@ package struct WorkerAccess: Equatable, Sendable {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
             SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
-            SystemKeys.trustReports, SystemKeys.networkStatuses,
+            SystemKeys.trustReports, SystemKeys.networkStatuses, SystemKeys.workerBlobs,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }

@@ -356,13 +356,17 @@ struct  Martlet__Scheduler__MachineRecord
    */
   protobuf_c_boolean has_network;
   /*
+   * It keeps and runs pushed images (image.proto).
+   */
+  protobuf_c_boolean keeps_images;
+  /*
    * Its scheduler deploys projects when it leads (project.proto), and runs their units.
    */
   protobuf_c_boolean runs_projects;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0 }
 
 
 /*

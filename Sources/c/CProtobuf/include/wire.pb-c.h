@@ -401,6 +401,17 @@ typedef enum _Martlet__Wire__Method {
    */
   MARTLET__WIRE__METHOD__MACHINE_TUNNEL = 149,
   /*
+   * Served by martlet-scheduler (image.proto)
+   */
+  /*
+   * ImageUploadRequest → ImageUploadResponse
+   */
+  MARTLET__WIRE__METHOD__IMAGE_UPLOAD = 156,
+  /*
+   * ImageFetchRequest → ImageFetchResponse
+   */
+  MARTLET__WIRE__METHOD__IMAGE_FETCH = 157,
+  /*
    * Served by martlet-update (update.proto)
    */
   /*

@@ -626,6 +626,8 @@ package struct MachineRecord: WireMessage {
     package var runsRollouts: Bool
     /// It starts containers on the container network (network.proto).
     package var hasNetwork: Bool
+    /// It keeps and runs pushed images (image.proto).
+    package var keepsImages: Bool
     /// Its scheduler deploys projects when it leads (project.proto), and runs their units.
     package var runsProjects: Bool
 
@@ -645,6 +647,7 @@ package struct MachineRecord: WireMessage {
         health: MachineHealth? = nil,
         runsRollouts: Bool = false,
         hasNetwork: Bool = false,
+        keepsImages: Bool = false,
         runsProjects: Bool = false
     ) {
         self.id = id
@@ -660,6 +663,7 @@ package struct MachineRecord: WireMessage {
         self.health = health
         self.runsRollouts = runsRollouts
         self.hasNetwork = hasNetwork
+        self.keepsImages = keepsImages
         self.runsProjects = runsProjects
     }
 }
@@ -695,6 +699,7 @@ extension MachineRecord: @unsafe Packed {
         health = unsafe MachineHealth?(unpacking: raw.health)
         runsRollouts = unsafe raw.runs_rollouts != 0
         hasNetwork = unsafe raw.has_network != 0
+        keepsImages = unsafe raw.keeps_images != 0
         runsProjects = unsafe raw.runs_projects != 0
     }
 
@@ -713,6 +718,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.health = arena.copy(health)
         unsafe raw.runs_rollouts = runsRollouts ? 1 : 0
         unsafe raw.has_network = hasNetwork ? 1 : 0
+        unsafe raw.keeps_images = keepsImages ? 1 : 0
         unsafe raw.runs_projects = runsProjects ? 1 : 0
     }
 }

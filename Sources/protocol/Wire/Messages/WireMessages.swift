@@ -185,6 +185,10 @@ public enum Method: RawRepresentable, Hashable, Sendable {
     case machineDiagnostics
     /// MachineTunnelRequest → stream of MachineOutput, then MachineCallResponse
     case machineTunnel
+    /// Served by martlet-scheduler (image.proto)
+    case imageUpload
+    /// ImageFetchRequest → ImageFetchResponse
+    case imageFetch
     /// Served by martlet-update (update.proto)
     case updateStatus
     /// UpdateInstallRequest → UpdateStatusResponse
@@ -292,6 +296,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case 147: self = .machineInput
         case 148: self = .machineDiagnostics
         case 149: self = .machineTunnel
+        case 156: self = .imageUpload
+        case 157: self = .imageFetch
         case 160: self = .updateStatus
         case 161: self = .updateInstall
         case 162: self = .updateReboot
@@ -386,6 +392,8 @@ public enum Method: RawRepresentable, Hashable, Sendable {
         case .machineInput: 147
         case .machineDiagnostics: 148
         case .machineTunnel: 149
+        case .imageUpload: 156
+        case .imageFetch: 157
         case .updateStatus: 160
         case .updateInstall: 161
         case .updateReboot: 162

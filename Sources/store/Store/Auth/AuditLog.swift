@@ -94,6 +94,7 @@ enum Audit {
             .roleGet, .roleList,
             .quotaList, .digest, .metrics, .slowOperations, .machineStatus, .machineReach,
             .machineCall, .machineDiagnostics, .machineTunnel, .secretsKeysStatus,
+            .imageUpload, .imageFetch,
             .machineInput, .updateStatus, .updateInstall, .updateReboot, .updateRollback,
             .updateCheck, .updateHold, .updateUpload, .updateFetch, .updateProbe,
             .joinStatus, .join, .recoveryStatus, .recover, .joinNewCa, .none, .peer,

@@ -76,7 +76,7 @@ enum RequiredPermissions {
             [.root]
         // Served on the peer port, or by other daemons.
         case .none, .peer, .machineStatus, .machineReach, .machineCall, .machineInput,
-            .machineDiagnostics, .machineTunnel,
+            .machineDiagnostics, .machineTunnel, .imageUpload, .imageFetch,
             .updateStatus, .updateInstall, .updateReboot, .updateRollback, .updateCheck,
             .updateHold, .updateUpload, .updateFetch, .updateProbe, .joinStatus, .join,
             .recoveryStatus, .recover, .joinNewCa, .peerSecretsKeys, .unrecognized:
