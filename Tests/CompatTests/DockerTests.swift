@@ -55,6 +55,20 @@ func words(_ line: String) -> [String] { line.split(separator: " ").map(String.i
         #expect(collection.candidates(among: images) == ["dangling", "old"])
     }
 
+    @Test(arguments: [
+        "nginx:1.27", "library/nginx:1.27", "docker.io/nginx:1.27", "index.docker.io/nginx:1.27",
+        "index.docker.io/library/nginx:1.27", "docker://docker.io/nginx:1.27",
+    ])
+    func everyNameOfAnImageKeepsIt(name: String) throws {
+        var collection = ImageCollection()
+        collection.keepImages(namedIn: "Image=\(name)")
+        let images = try [
+            #"{"Id":"named","Names":["docker.io/library/nginx:1.27"]}"#,
+            #"{"Id":"other","Names":["quay.io/nginx:1.27"]}"#,
+        ].map { try JSON(parsing: Array($0.utf8)) }
+        #expect(collection.candidates(among: images) == ["other"])
+    }
+
     @Test func keysOfAnyContentComeBack() {
         var secret = KeyedSecret()
         secret.set("a.txt", Array("one\ntwo".utf8))

@@ -26,7 +26,7 @@ package struct ImageCollection {
                 // The registry may be a variable too.
                 repositories.insert(last)
             } else if image.digest == nil {
-                for repository in [image.fullRepository, "localhost/" + image.repository] {
+                for repository in [image.canonicalRepository, "localhost/" + image.repository] {
                     named.insert("\(repository):\(image.tag ?? "latest")")
                 }
             }

@@ -6,6 +6,16 @@ package enum ContainerFailure {
         (["address already in use", "port is already allocated"], "a port is already in use"),
         (["source image rejected"], "the signature policy rejects the image"),
         (
+            ["toomanyrequests", "too many requests"],
+            "the registry's rate limit is reached; add credentials or a mirror to "
+                + "'martlet.registries'"
+        ),
+        (["error getting credentials"], "the registry's credential helper failed"),
+        (
+            ["invalid username/password", "token has expired"],
+            "the registry rejects the credentials; see 'martlet.registries'"
+        ),
+        (
             ["authentication required", "unauthorized", "access to the resource is denied"],
             "the registry requires credentials, or the image does not exist"
         ),
@@ -13,6 +23,8 @@ package enum ContainerFailure {
             ["x509:", "http response to https client"],
             "the registry's TLS certificate is missing or not trusted; see 'martlet.registries'"
         ),
+        (["unexpected http status: 5", "status code from registry 5"], "the registry is failing"),
+        (["for architecture"], "the image is not built for this machine's architecture"),
         (["pinging container registry"], "the registry is unreachable"),
         (["does not match", "invalid checksum digest"], "the digest does not match"),
         (["manifest sha256:"], "the registry has no image with this digest"),

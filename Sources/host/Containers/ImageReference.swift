@@ -22,6 +22,15 @@ package struct ImageReference: Equatable, Sendable {
         return isRegistry ? repository : "docker.io/" + repository
     }
 
+    /// The name under which podman keeps the image. Docker Hub has two host names, and its official
+    /// images are in `library/` also where the host is written out.
+    package var canonicalRepository: String {
+        let parts = fullRepository.split(
+            separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+        guard ["docker.io", "index.docker.io"].contains(parts[0]) else { return fullRepository }
+        return "docker.io/" + (parts[1].contains("/") ? "" : "library/") + parts[1]
+    }
+
     /// The same text with the registry written out.
     package var full: String {
         fullRepository + (tag.map { ":" + $0 } ?? "") + (digest.map { "@" + $0 } ?? "")
