@@ -12,6 +12,8 @@ package struct RunVerb: Verb {
         Example(
             "Let several instances share a machine, under the name 'web'",
             "martlet run nginx:1.27 --name web --port auto:80 --count 6"),
+        Example(
+            "Use Docker's flags", "martlet run nginx:1.27 -p 8080:80 -e TZ=UTC -v site:/srv"),
         Example("Save the file to edit it", "martlet run redis --dry-run > redis@.container"),
     ]
     package static var configuration: CommandConfiguration {
@@ -41,10 +43,22 @@ package struct RunVerb: Verb {
             "Publish this port on the machine and open it in the firewall, such as '80' or "
                 + "'53/udp'. May be repeated.", valueName: "port"))
     package var publicPorts: [String] = []
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Publish a port for clients outside the cluster, as Docker does: PORT or "
+                + "[ADDRESS:]HOST-PORT:PORT, optionally with '/udp'. It is opened in the firewall, "
+                + "unless the address is a loopback address. May be repeated.", valueName: "port"))
+    package var publish: [String] = []
     @Option(help: "The number of instances.") package var count = 1
-    @Option(help: ArgumentHelp("Set a variable. May be repeated.", valueName: "name=value"))
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Set a variable. A name alone takes its value from this shell. May be repeated.",
+            valueName: "name=value"))
     package var env: [String] = []
     @Option(
+        name: .shortAndLong,
         help: ArgumentHelp(
             "Mount a volume or a host path. With a volume, each instance stays on its machine. "
                 + "May be repeated.", valueName: "source:path"))
@@ -58,6 +72,7 @@ package struct RunVerb: Verb {
             "Provide a secret as /run/secrets/NAME. May be repeated.", valueName: "name"))
     package var secret: [String] = []
     @Option(
+        name: .shortAndLong,
         help: ArgumentHelp(
             "Reserve this much memory, and limit the container to it.", valueName: "size"))
     package var memory: String?
@@ -73,6 +88,8 @@ package struct RunVerb: Verb {
     package var route: String?
     @Flag(help: "Print the file without starting it.") package var dryRun = false
     @Flag(help: "Do not wait for the instances to start.") package var noBlock = false
+    /// Docker's flag. The instances always run in the background.
+    @Flag(name: .shortAndLong, help: .private) package var detach = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -87,7 +104,8 @@ package struct RunVerb: Verb {
                 "invalid name '\(stem.printable)': use --name with letters, digits, '-' and '_'")
         }
         let unit = try session.unitName(stem + "@.service")
-        let file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: try text(stem))
+        let quadlet = try text(stem, variables: try variables(session))
+        let file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: quadlet)
         guard dryRun else {
             try session.apply([file], noBlock: noBlock)
             return
@@ -98,7 +116,20 @@ package struct RunVerb: Verb {
             or: String(file.text.dropLast()))
     }
 
-    private func text(_ stem: String) throws(CommandError) -> String {
+    /// The values of `--env`, each as NAME=VALUE.
+    private func variables(_ session: CommandContext) throws(CommandError) -> [String] {
+        try env.map { (text) throws(CommandError) in
+            if text.dropFirst().contains("=") { return text }
+            guard let value = session.variable(text) else {
+                throw .usage(
+                    "invalid --env '\(text.printable)': expected NAME=VALUE, or the name of a "
+                        + "variable that is set in this shell")
+            }
+            return "\(text)=\(value)"
+        }
+    }
+
+    private func text(_ stem: String, variables: [String]) throws(CommandError) -> String {
         let plain =
             [image] + volume + secret + publicPorts + [memory, check, route].compactMap { $0 }
         if let bad = plain.first(where: {
@@ -106,47 +137,42 @@ package struct RunVerb: Verb {
         }) {
             throw .usage("'\(bad.printable)' must not contain control characters, '\\' or '$'")
         }
-        if let bad = env.first(where: { !$0.dropFirst().contains("=") }) {
-            throw .usage("invalid --env '\(bad.printable)': expected NAME=VALUE")
-        }
-        guard !port.isEmpty || check == nil && route == nil else {
+        var ports = try port.map { (text) throws(CommandError) in try RunPort(port: text) }
+        ports += try publish.map { (text) throws(CommandError) in try RunPort(publish: text) }
+        let servicePort = ports.compactMap(\.service).first
+        guard servicePort != nil || check == nil && route == nil else {
             throw .usage("--check and --route need --port")
         }
         let literal = { (text: String) in text.replacing("%", with: "%%") }
-        let ports = try port.map { (text) throws(CommandError) in try RunVerb.publication(text) }
-        var lines =
-            ["[Container]", "Image=\(literal(image))"] + ports.map { "PublishPort=\($0.text)" }
-        lines +=
-            env.map { "Environment=\(RunVerb.quoted($0))" } + volume.map { "Volume=\(literal($0))" }
+        var lines = ["[Container]", "Image=\(literal(image))"]
+        lines += ports.map { "PublishPort=\($0.publication)" }
+        lines += variables.map { "Environment=\(RunVerb.quoted($0))" }
+        lines += volume.map { "Volume=\(literal($0))" }
         if !command.isEmpty {
             lines.append("Exec=" + command.map(RunVerb.quoted).joined(separator: " "))
         }
-        if let memory { lines += ["", "[Service]", "MemoryMax=\(memory)"] }
-        if let first = ports.first {
-            lines += ["", "[X-Service]", "Name=\(stem)", "Port=\(first.container)"]
+        if let memory { lines += ["", "[Service]", "MemoryMax=\(RunVerb.systemdSize(memory))"] }
+        if let servicePort {
+            lines += ["", "[X-Service]", "Name=\(stem)", "Port=\(servicePort.span)"]
+            if servicePort.isUDP { lines.append("Protocol=udp") }
             lines += [check.map { "Check=\(literal($0))" }, route.map { "Meta.Route=\($0)" }]
                 .compactMap { $0 }
         }
         lines += ["", "[X-Martlet]", "Count=\(count)"] + secret.map { "Secret=\($0)" }
         if let memory { lines.append("Memory=\(memory)") }
         lines += publicPorts.map { "Public=\(literal($0))" }
+        lines += ports.compactMap(\.opened).map { "Public=\($0)" }
         if ephemeral { lines.append("Ephemeral=yes") }
         if sticky { lines.append("Sticky=yes") }
         return lines.map { $0 + "\n" }.joined()
     }
 
-    private static func publication(_ text: String) throws(CommandError) -> (
-        text: String, container: UInt16
-    ) {
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        let numbers = parts.map { UInt16($0) ?? 0 }
-        guard parts.count <= 2, let container = numbers.last, container > 0,
-            numbers[0] > 0 || parts[0] == HostPorts.automatic
-        else {
-            throw .usage(
-                "invalid --port '\(text.printable)': expected PORT, HOST-PORT:PORT or auto:PORT")
-        }
-        return (numbers[0] > 0 ? "\(numbers[0]):\(container)" : "\(container)", container)
+    /// "512M" for "512m", "512mb" or "512MiB", with which systemd would set no limit.
+    private static func systemdSize(_ text: String) -> String {
+        let (digits, unit) = (text.prefix(while: \.isNumber), text.drop(while: \.isNumber))
+        let letter = unit.prefix(1).uppercased()
+        guard ["", "B", "IB"].contains(unit.dropFirst().uppercased()) else { return text }
+        return String(digits) + (unit.uppercased() == "B" ? "" : letter)
     }
 
     /// One word in systemd's syntax, with nothing left to expand.
