@@ -125,7 +125,8 @@ private func unitSpec(
 
 @Suite struct SchedulingOptionTests {
     /// Every option in the table has a parser, and is accepted in exactly its documented sections.
-    @Test(arguments: SchedulingOption.all)
+    /// The CLI replaces the documented form of `File=`; see `FileMountTests`.
+    @Test(arguments: SchedulingOption.all.filter { $0.name != "File" })
     func theParserMatchesTheTable(option: SchedulingOption) throws {
         let unit = "shop:web@.service"
         for name in [option.name, option.legacyName].compactMap({ $0 }) {

@@ -14,12 +14,21 @@ package enum Check: Equatable, Sendable {
     case watchdog
     /// The program reports that it is healthy at least once per `CheckInterval`.
     case ttl
+    /// The container's own health check passes.
+    case container
 
     /// Whether the check needs periodic probes.
     package var needsProbe: Bool {
         switch self {
         case .none, .watchdog: false
-        case .tcp, .http, .dns, .exec, .ttl: true
+        case .tcp, .http, .dns, .exec, .ttl, .container: true
+        }
+    }
+
+    var needsPort: Bool {
+        switch self {
+        case .tcp, .http, .dns: true
+        case .none, .watchdog, .exec, .ttl, .container: false
         }
     }
 
@@ -32,6 +41,7 @@ package enum Check: Equatable, Sendable {
         case "tcp" where rest.isEmpty: self = .tcp
         case "watchdog" where rest.isEmpty: self = .watchdog
         case "ttl" where rest.isEmpty: self = .ttl
+        case "container" where text == "container": self = .container
         case "http", "https":
             guard let look = HTTPCheck(rest, isSecure: text.hasPrefix("https")) else { return nil }
             self = .http(look)
@@ -59,6 +69,12 @@ package enum Check: Equatable, Sendable {
             "Passes if the program exits with 0. It runs as martlet-discovery's user, "
                 + "without a shell. Allowed only in unit files."
         ),
+        (
+            "container",
+            "Healthy while the HealthCmd= of a Quadlet file passes, or else the HEALTHCHECK of its "
+                + "image, with the interval, timeout and retries of that check. A container that "
+                + "has neither is healthy while it runs."
+        ),
         ("watchdog", "No probe. systemd stops a unit that misses its WatchdogSec=."),
         (
             "ttl",
@@ -70,7 +86,7 @@ package enum Check: Equatable, Sendable {
 
     static let forms =
         "none, tcp, http:/path [status] [body~text], https:/path …, dns:NAME, exec:/program …, "
-        + "watchdog or ttl"
+        + "container, watchdog or ttl"
 }
 
 /// An HTTP health check: the request and the expected response.

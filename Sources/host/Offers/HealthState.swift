@@ -10,7 +10,18 @@ package struct ProbeSettings: Equatable, Sendable {
     /// Consecutive failures after which a healthy instance is failing.
     package var fall = 3
 
+    /// The longest pause between the probes of a starting instance, if shorter than `interval`.
+    var startInterval = Limits.longestTime
+
     package init() {}
+
+    /// `Check=container` only looks for a verdict to which the container's thresholds were applied.
+    static var container: ProbeSettings {
+        var settings = ProbeSettings()
+        (settings.interval, settings.startInterval) = Limits.containerIntervals
+        (settings.rise, settings.fall) = (1, 1)
+        return settings
+    }
 }
 
 /// The health of one instance, derived from its probe results.
@@ -69,6 +80,7 @@ package struct HealthState: Equatable, Sendable {
         var span = probeSettings.interval.nanoseconds
         if condition == .starting {
             span = min(span, Limits.firstPause.nanoseconds << UInt64(min(probeCount, 10)))
+            span = min(span, probeSettings.startInterval.nanoseconds)
         }
         return Instant.Span(nanoseconds: span - span / 10 + generator.below(span / 5 + 1))
     }

@@ -1,4 +1,5 @@
 package import Base
+internal import UnitFiles
 package import Wire
 
 /// A unit's state, as far as routing is concerned.
@@ -39,6 +40,11 @@ package struct LocalServices: Equatable, Sendable {
         package var address: String
         package var port: UInt16
         package var timeout: Instant.Span
+
+        /// The ID is "SERVICE/MACHINE/UNIT/PORT".
+        package var unit: String { id.split(separator: "/").dropLast().last.map(String.init) ?? "" }
+        /// For `Check=container`: the file that exists while the container is healthy.
+        package var readyFile: String { Quadlet.readyFile(of: unit) }
     }
 
     private struct Entry: Equatable {

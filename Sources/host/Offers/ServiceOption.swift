@@ -39,9 +39,14 @@ package struct ServiceOption: Sendable {
         ServiceOption(
             "Port",
             "The port that the service listens on. With 'auto', the scheduler allocates one and "
-                + "passes it in $MARTLET_PORT, or in $MARTLET_PORT_ADMIN for [X-Service admin].",
-            values: "a port from 1 to 65535", default: nil
-        ) { $0.assign(UInt16($2).flatMap { $0 > 0 ? $0 : nil }, to: \.port) },
+                + "passes it in $MARTLET_PORT, or in $MARTLET_PORT_ADMIN for [X-Service admin]. "
+                + "With 'none', the name leads to all ports of a container on the container network.",
+            values: "a port from 1 to 65535, or none", default: nil
+        ) {
+            $0.isPortless = $2 == "none"
+            return $0.assign(
+                $0.isPortless ? 0 : UInt16($2).flatMap { $0 > 0 ? $0 : nil }, to: \.port)
+        },
         ServiceOption(
             "Protocol", "The transport protocol of the port.", values: "tcp or udp", default: "tcp"
         ) { $0.assign(["tcp": .tcp, "udp": .udp][$2.lowercased()], to: \.transport) },
@@ -86,7 +91,7 @@ package struct ServiceOption: Sendable {
         ) { $0.assign(ServiceRegistration.isName($2) ? $2 : nil, to: \.zone) },
         ServiceOption(
             "Check", "The health check.", values: Check.forms,
-            default: "tcp, or none with Protocol=udp"
+            default: "tcp, or none with Protocol=udp or Port=none"
         ) { $0.assign(Check($2), to: \.check) },
         ServiceOption(
             "CheckInterval",

@@ -5,6 +5,8 @@ package import Wire
 package struct ServiceRegistration: Equatable, Sendable {
     package var name: String
     package var port: UInt16 = 0
+    /// `Port=none`: the name leads to the instance's address, and `port` stays 0.
+    package var isPortless = false
     package var transport = ServiceTransport.tcp
     /// If empty, the machine's address is used.
     package var address = ""

@@ -72,17 +72,21 @@ package struct ServiceSections {
             return
         }
         offer.containerPort = container[section.title].flatMap { UInt16($0) } ?? 0
-        if offer.containerPort > 0, offer.address.isEmpty {
+        if offer.containerPort > 0 || offer.isPortless, offer.address.isEmpty {
             offer.containerAddress = container["Address"] ?? ""
         }
-        if !section.hasCheck, offer.transport == .udp { offer.check = .none }
+        if !section.hasCheck, offer.transport == .udp || offer.isPortless { offer.check = .none }
+        if offer.check == .container { offer.probeSettings = .container }
         let why: String?
-        if offer.port == 0 {
+        if offer.port == 0, !offer.isPortless {
             why = "[\(section.title)] has no Port="
+        } else if offer.isPortless, offer.check.needsPort {
+            why = "the Check= of [\(section.title)] needs a port, but it has Port=none"
         } else if !ServiceRegistration.isName(offer.name) {
             why = "'\(offer.name)' is not a valid service name; set Name="
         } else if services.contains(where: { $0.name == offer.name && $0.port == offer.port }) {
-            why = "service '\(offer.name)' is already declared on port \(offer.port)"
+            let port = offer.isPortless ? "without a port" : "on port \(offer.port)"
+            why = "service '\(offer.name)' is already declared \(port)"
         } else {
             why =
                 services.count < Limits.offers

@@ -30,6 +30,12 @@ package final class Prober {
         case .none, .watchdog: loop.nextTurn { then(nil) }
         case .ttl:
             loop.nextTurn { then("the TTL expired without a health report") }
+        case .container:
+            let isHealthy = unsafe access(probe.readyFile, F_OK) == 0
+            loop.nextTurn {
+                then(
+                    isHealthy ? nil : "the container's health check does not pass; see its journal")
+            }
         case .tcp:
             connect(address, probe.timeout, then) { stream in
                 stream.close()

@@ -6,6 +6,14 @@ package enum Limits {
     package static let name = 255
     /// Bytes of a unit's file; a longer one is refused.
     package static let file = 256 << 10
+    /// Bytes of the files attached to one unit, with their paths. Encoded, they fit into `file`.
+    static let attachedBytes = 128 << 10
+    /// What each attached file or directory counts besides.
+    static let attachedEntryBytes = 32
+    /// Bytes of an attached file's path.
+    static let attachedPath = 1_024
+    /// Bytes of a binary file in one line.
+    static let dataLine = 96
     /// Faults of one file that are told.
     package static let faults = 20
     /// Characters of one fault's message.

@@ -159,17 +159,34 @@ package struct Quadlet {
     package var fault: UnitFault? {
         file.value("Container", "Image") == nil && file.value("Container", "Rootfs") == nil
             ? UnitFault("[Container] has no Image=")
-            : file.settings.compactMap(QuadletWords.fault).first
+            : file.settings.compactMap(QuadletWords.fault).first ?? fileFault
     }
 
-    /// The input of podman's generator. `hostPorts` has the allocated ports by section.
-    package func source(hostPorts: [String: UInt16], address: UnitAddress? = nil) -> String {
+    private var fileFault: UnitFault? {
+        do throws(UnitFault) {
+            let secrets = UnitSpec(file, of: name).secretMounts
+            let paths = secrets.map { ($0.hasPath ? "" : SecretMount.directory + "/") + $0.target }
+            let taken = paths + (secrets.isEmpty ? [] : [SecretMount.directory])
+            return try FileMount.all(in: file).first { taken.contains($0.target) }.map {
+                UnitFault("both File= and Secret= are mounted at '\($0.target)'")
+            }
+        } catch {
+            return error
+        }
+    }
+
+    /// The input of podman's generator. `hostPorts` has the allocated ports by section, and
+    /// `sources` is the directory in which the agent keeps the submitted files.
+    package func source(
+        hostPorts: [String: UInt16], address: UnitAddress? = nil,
+        sources: String = "%t/systemd/martlet/quadlets"
+    ) -> String {
         // For a port without a host port, podman would choose a second one beside the agent's.
         let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
             (port.isUDP ? ["/udp"] : ["", "/tcp"]).map { "\(port.container)\($0)" }
         }
         var lines: [(section: String, line: String)] = file.settings
-            .filter { $0.section != "Install" }
+            .filter { $0.section != "Install" && !$0.isAttachment && !$0.isAttachmentMarker }
             .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
             .compactMap(QuadletWords.protect)
             .map { ($0.section, "\($0.key)=\($0.value)") }
@@ -192,12 +209,13 @@ package struct Quadlet {
         for port in servicePorts where !port.isPublished {
             let own = address != nil && optionalPorts.contains(port.container) ? nil : port.host
             guard let host = own ?? hostPorts[port.section] else { continue }
-            lines.append(
-                ("Container", "PublishPort=\(host):\(port.container)\(port.isUDP ? "/udp" : "")"))
+            // Several names can share a port.
+            let line = "PublishPort=\(host):\(port.container)\(port.isUDP ? "/udp" : "")"
+            if !lines.contains(where: { $0.line == line }) { lines.append(("Container", line)) }
         }
         lines += publicPublications.map { ("Container", "PublishPort=\($0)") }
         if let address { lines.append(("Container", "Network=\(address.network)")) }
-        if !spec.secrets.isEmpty { lines += Quadlet.secretLines(in: "containers/\(container)") }
+        lines += additions(spec, container: container, sources: sources)
         var (text, current) = ("", "")
         for (section, line) in Quadlet.avoidingDiscovery(lines) {
             if section != current { text += "[\(section)]\n" }
@@ -225,13 +243,17 @@ package struct Quadlet {
         ]
     }
 
-    /// The container gets a copy that any of its users can read, in a directory that only root can enter.
-    private static func secretLines(in folder: String) -> [(section: String, line: String)] {
-        [
-            ("Service", "RuntimeDirectory=\(folder)"), ("Service", "RuntimeDirectoryMode=0700"),
-            ("Service", "ExecStartPre=/bin/cp -rT --no-preserve=mode %d %t/\(folder)/secrets"),
-            ("Container", "Volume=%t/\(folder)/secrets:/run/secrets:ro"),
-            ("Container", "Environment=CREDENTIALS_DIRECTORY=/run/secrets"),
-        ]
+    private func additions(_ spec: UnitSpec, container: String, sources: String)
+        -> [(section: String, line: String)]
+    {
+        var additions = QuadletAdditions(container: container)
+        additions.add(spec.secretMounts)
+        additions.add(filesOf: file, sources: sources)
+        // A oneshot service is active only after its container has ended.
+        if file.containerCheck != nil, !spec.isJob, file.value("Service", "Type") != "oneshot" {
+            additions.addHealthReport(
+                container: file.value("Container", "ContainerName") ?? container)
+        }
+        return additions.lines
     }
 }

@@ -19,7 +19,7 @@ enum QuadletWarnings {
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
     static func message(for setting: UnitFile.Setting) -> String? {
-        guard setting.section == "Container" else { return nil }
+        guard setting.section == "Container", !setting.isAttachmentMarker else { return nil }
         switch setting.key {
         case "Secret":
             return "Secret= in [Container] is a secret of podman on the machine; "

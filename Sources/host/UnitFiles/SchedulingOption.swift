@@ -236,12 +236,26 @@ package struct SchedulingOption: Sendable {
         SchedulingOption(
             name: "Secret",
             meaning: """
-                Provide these secrets to the unit as files in $CREDENTIALS_DIRECTORY. They are \
-                fetched at each start by the agent. A unit in a namespace gets the secrets of that \
-                namespace. See 'martlet secret put'.
+                Provide these secrets to the unit as files in $CREDENTIALS_DIRECTORY, which is \
+                /run/secrets in a container. A TARGET gives the file another name or, in a \
+                container, an absolute path. Secrets are fetched at each start by the agent. \
+                A unit in a namespace gets the secrets of that namespace. See 'martlet secret put'.
                 """,
-            values: "a list of names of up to \(Limits.word) letters, digits and '-'",
+            values: "a list of NAME or NAME:TARGET; a name has \(SecretMount.nameSyntax)",
             defaultValue: "none", example: "db-password"),
+        SchedulingOption(
+            name: "File",
+            meaning: """
+                Mount a copy of a local file or directory in the container of a Quadlet file. The \
+                CLI makes the content part of the unit, so a change rolls out and is reverted with \
+                it. With 'rw' the container may change its copy, until it next starts. Repeat the \
+                option for more files, up to \(FileMount.limit >> 10) KiB in all.
+                """,
+            values: """
+                SOURCE:PATH[:OPTIONS]; SOURCE is relative to the unit file, and OPTIONS are any of \
+                ro, rw, mode=OCTAL, uid=NUMBER and gid=NUMBER, separated by commas
+                """,
+            defaultValue: "none", example: "nginx.conf:/etc/nginx/nginx.conf"),
         SchedulingOption(
             name: "Image",
             meaning: """

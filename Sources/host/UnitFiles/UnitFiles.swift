@@ -17,6 +17,8 @@
 ///   changing a container's command.
 /// - `UnitAddress` is a unit's address on the container network, and `PortRange` a value of `Public=`.
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
+/// - `FileOption` is a value of `File=`, and `FileMount` its content in the unit's text. `SecretMount`
+///   is a value of `Secret=`. `QuadletAdditions` gets both into the container.
 /// - `Calendar` computes when a scheduled job is due.
 ///
 /// Invariants:

@@ -40,6 +40,19 @@ package struct UnitLines: Sendable {
         return (trimmed(bytes[..<equals]), trimmed(bytes[(equals + 1)...]))
     }
 
+    /// `text` with "# " before each part of the logical lines that begin at these numbers.
+    static func commentingOut(_ numbers: Set<Int>, in text: String) -> String {
+        let bytes = Array(text.utf8)
+        var (result, copied, continues) = ([UInt8](), 0, false)
+        for (index, line) in split(bytes).enumerated() where !isComment(line) {
+            guard continues || numbers.contains(index + 1) else { continue }
+            result += bytes[copied..<line.startIndex]
+            result += "# ".utf8
+            (copied, continues) = (line.startIndex, isContinued(line))
+        }
+        return String(decoding: result + bytes[copied...], as: UTF8.self)
+    }
+
     /// A line ends at LF, CR or NUL. One terminator holds each of them at most once, and nothing after NUL.
     private static func split(_ bytes: [UInt8]) -> [ArraySlice<UInt8>] {
         var lines: [ArraySlice<UInt8>] = []

@@ -55,6 +55,8 @@ package struct UnitSpec: Equatable, Sendable {
     package var drain = 1
     /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
     package var secrets: [String] = []
+    /// Where the unit sees them. A secret can have several targets.
+    package var secretMounts: [SecretMount] = []
     /// The container image that the agent pulls before it starts the unit.
     package var image: String?
     /// The unit's namespace, which is the prefix of its name: "shop:web.service".
@@ -90,6 +92,7 @@ package struct UnitSpec: Equatable, Sendable {
         }
         let suffix = quadlet == nil ? ".\(name.kind)" : Quadlet.suffix
         faults += conflictingOptions(name, suffix: suffix).map { UnitFault($0) }
+        if quadlet == nil { faults += containerOnlyOptions(in: file) }
         faults = Array(faults.prefix(Limits.faults))
     }
 
@@ -208,7 +211,12 @@ package struct UnitSpec: Equatable, Sendable {
         case "Ephemeral": isEphemeral = try Policy.flag(value)
         case "Drain": drain = try Policy.number(value, 0...Limits.count)
         case "Secret":
-            for word in UnitSpec.splitList(value) { secrets.append(try UnitSpec.parseName(word)) }
+            for word in UnitSpec.splitList(value) where !hasOverlongList {
+                try add(SecretMount(word))
+            }
+        case "File":
+            let option = try FileOption(value)
+            guard option.source.isEmpty else { throw option.notAttached }
         case "Image": image = value.isEmpty ? nil : try UnitSpec.parseImage(value)
         case "Namespace": namespace = value.isEmpty ? nil : try UnitSpec.parseName(value)
         case "Job": isJob = try Policy.flag(value)
@@ -226,7 +234,7 @@ package struct UnitSpec: Equatable, Sendable {
     private var hasOverlongList: Bool {
         let longest = max(
             machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
-        return max(longest, prefer.count, avoid.count, secrets.count, publicPorts.count)
+        return max(longest, prefer.count, avoid.count, secretMounts.count, publicPorts.count)
             > Limits.list
     }
 
@@ -238,6 +246,29 @@ package struct UnitSpec: Equatable, Sendable {
         }
         guard let place else { return metadata.append(requirement) }
         metadata[place].values += requirement.values
+    }
+
+    private mutating func add(_ secret: SecretMount) throws(UnitFault) {
+        guard !secretMounts.contains(secret) else { return }
+        if let other = secretMounts.first(where: { $0.target == secret.target }) {
+            throw UnitFault(
+                "the secrets '\(other.name)' and '\(secret.name)' are both at '\(secret.target)'")
+        }
+        secretMounts.append(secret)
+        if !secrets.contains(secret.name) { secrets.append(secret.name) }
+    }
+
+    private func containerOnlyOptions(in file: UnitFile) -> [UnitFault] {
+        let needs = "needs a Quadlet file, which has [Container] and no ExecStart="
+        return [
+            file.settings.first(where: \.isFileOption).map {
+                UnitFault("File= \(needs)", line: $0.line)
+            },
+            file.containerCheck.map { UnitFault("Check=container \(needs)", line: $0.line) },
+            secretMounts.first(where: \.hasPath).map {
+                UnitFault("the path '\($0.target)' in Secret= \(needs)")
+            },
+        ].compactMap { $0 }
     }
 
     private func conflictingOptions(_ name: UnitName, suffix: String) -> [String] {

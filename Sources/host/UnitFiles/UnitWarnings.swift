@@ -17,7 +17,7 @@ package enum UnitWarnings {
     package static func all(in file: UnitFile, _ spec: UnitSpec, of name: UnitName) -> [UnitFault] {
         var warnings: [UnitFault] = []
         var sections: Set<String> = []
-        for setting in file.settings where warnings.count < Limits.faults {
+        for setting in file.settings where warnings.count < Limits.faults && !setting.isAttachment {
             if sections.insert(setting.section).inserted, let meant = intended(setting.section) {
                 warnings.append(
                     UnitFault(
@@ -73,6 +73,10 @@ package enum UnitWarnings {
             let value = name.expand(setting.value).lowercased()
             guard !(UnitSpec.fleetTrue + falseValues).contains(value) else { return nil }
             return "'\(setting.value)' is neither yes nor no, so the unit is not global" + advice
+        case "File":
+            guard let option = try? FileOption(setting), !option.isReadOnly else { return nil }
+            return "what the container changes in '\(option.target)' is not kept: each start gets "
+                + "a fresh copy. Use ':ro', or a named volume for data"
         case "MachineID" where words.count > 1, "Spread" where words.count > 1:
             return "\(key)= takes one value, and '\(setting.value)' is read as one" + advice
         case "Conflicts", "Replaces":

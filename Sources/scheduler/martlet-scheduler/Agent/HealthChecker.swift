@@ -113,10 +113,9 @@ final class HealthChecker {
     /// A service's check also passes if the catalog says so: discovery may use another address, it
     /// alone receives TTL reports, and it runs programs without the scheduler's privileges.
     private func run(_ probe: LocalServices.Probe, then: @escaping Prober.Then) {
-        // The ID is "SERVICE/MACHINE/UNIT/PORT".
-        let name = probe.id.split(separator: "/").dropLast().last.map(String.init) ?? ""
-        guard let unit = serviceUnits[name] else { return prober.probe(probe, then: then) }
+        guard let unit = serviceUnits[probe.unit] else { return prober.probe(probe, then: then) }
         switch probe.check {
+        case .container: prober.probe(probe, then: then)
         case .exec, .ttl: readCatalog(probe.id, unit, then: then)
         case .none, .watchdog, .tcp, .http, .dns:
             prober.probe(probe) { [weak self] complaint in

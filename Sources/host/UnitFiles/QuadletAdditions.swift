@@ -1,0 +1,78 @@
+internal import Containers
+
+/// The settings that give a container its secrets and files, and that report its health.
+struct QuadletAdditions {
+    private(set) var lines: [(section: String, line: String)] = []
+    /// Below `%t`. Only root can enter it, and systemd removes it when the unit stops, so each start
+    /// gets fresh copies and a running container keeps those that it has.
+    private let folder: String
+
+    init(container: String) { folder = "containers/\(container)" }
+
+    private mutating func addFolder() {
+        guard lines.isEmpty else { return }
+        lines += [
+            ("Service", "RuntimeDirectory=\(folder)"), ("Service", "RuntimeDirectoryMode=0700"),
+        ]
+    }
+
+    private mutating func addVolume(_ copy: String, at target: String, _ options: String) {
+        let literal = target.replacing("%", with: "%%").replacing("$", with: "$$")
+        lines.append(("Container", "Volume=%t/\(folder)/\(copy):\(literal):\(options)"))
+    }
+
+    /// The container gets a copy that any of its users can read.
+    mutating func add(_ secrets: [SecretMount]) {
+        guard !secrets.isEmpty else { return }
+        addFolder()
+        lines.append(
+            ("Service", "ExecStartPre=/bin/cp -rT --no-preserve=mode %d %t/\(folder)/secrets"))
+        addVolume("secrets", at: SecretMount.directory, "ro")
+        lines.append(("Container", "Environment=CREDENTIALS_DIRECTORY=\(SecretMount.directory)"))
+        for secret in secrets where secret.hasPath {
+            let copy = "%t/\(folder)/secrets/\(secret.credential)"
+            lines.append(("Service", "ExecStartPre=/bin/mv \(copy) %t/\(folder)/"))
+            addVolume(secret.credential, at: secret.target, "ro")
+        }
+    }
+
+    /// `sources` is the directory in which the agent keeps the submitted files.
+    mutating func add(filesOf file: UnitFile, sources: String) {
+        guard file.settings.contains(where: \.isFileOption) else { return }
+        addFolder()
+        // The helper reads the same text, and fails the start if that is not valid.
+        let source = UnitWords.quote("\(sources)/%n")
+        lines.append(
+            ("Service", "ExecStartPre=\(ContainerPaths.helper) unpack \(source) %t/\(folder)/files")
+        )
+        for mount in (try? FileMount.all(in: file)) ?? [] {
+            let options =
+                (mount.isReadOnly ? "ro" : "rw") + ",exec" + (mount.needsContainerOwner ? ",U" : "")
+            addVolume("files/\(mount.copyName)", at: mount.target, options)
+        }
+    }
+
+    /// For `Check=container`. The helper stays in the unit's cgroup, and ends with the container.
+    mutating func addHealthReport(container: String) {
+        let ready = Quadlet.readyFile(of: "%n")
+        let helper = "\(ContainerPaths.helper) health \(UnitWords.quote(container)) \(ready)"
+        lines += [
+            ("Service", "ExecStartPost=/usr/bin/setsid --fork \(helper)"),
+            ("Service", "ExecStopPost=/usr/bin/rm -f \(ready)"),
+        ]
+    }
+}
+
+extension Quadlet {
+    /// The file that exists while the container of a unit with `Check=container` is healthy.
+    package static func readyFile(of unit: String) -> String {
+        "\(ContainerPaths.readiness)/\(unit)"
+    }
+}
+
+extension UnitFile {
+    /// The first `Check=container` of the `[X-Service]` sections.
+    package var containerCheck: Setting? {
+        settings.first { $0.isServiceOption && $0.key == "Check" && $0.value == "container" }
+    }
+}
