@@ -23,6 +23,10 @@ let settings: [SwiftSetting] = [
     .strictMemorySafety(),
     .treatAllWarnings(as: .error),
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
+    // These let the linker drop the functions that no program calls.
+    .unsafeFlags(
+        ["-Xfrontend", "-function-sections", "-Xfrontend", "-internalize-at-link"],
+        .when(configuration: .release)),
 ]
 
 /// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
@@ -46,6 +50,12 @@ func optimisation(of name: String) -> [SwiftSetting] {
     return [
         .unsafeFlags(["-O", "-assert-config", "Debug"] + backend, .when(configuration: .debug))
     ]
+}
+
+/// A release optimises for size in the groups that mostly wait for other programs.
+func size(at path: String) -> [SwiftSetting] {
+    guard ["cli/", "provision/", "compat/"].contains(where: path.hasPrefix) else { return [] }
+    return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 }
 
 #if arch(arm64)
@@ -81,13 +91,13 @@ func name(at path: String) -> String { String(path.split(separator: "/")[1]) }
 func library(_ path: String, _ imports: [Target.Dependency] = []) -> Target {
     .target(
         name: name(at: path), dependencies: imports, path: "Sources/" + path,
-        swiftSettings: settings + optimisation(of: name(at: path)))
+        swiftSettings: settings + optimisation(of: name(at: path)) + size(at: path))
 }
 
 func program(_ path: String, _ imports: [Target.Dependency]) -> Target {
     .executableTarget(
         name: name(at: path), dependencies: imports, path: "Sources/" + path,
-        swiftSettings: settings)
+        swiftSettings: settings + size(at: path))
 }
 
 let argumentParser = Target.Dependency.product(

@@ -15,9 +15,10 @@ package struct BundleBuilder {
 
     /// Compresses `content` on all cores. For a delta, `base` is the same part of the old release.
     package mutating func add(part name: String, content: [UInt8], base: [UInt8]? = nil) {
+        let isKernel = name == ReleaseManifest.Part.uki
+        let size = isKernel ? min(segmentSize, BundleLimits.kernelSegmentSize) : segmentSize
         let encoder = SegmentEncoder(
-            content: content, base: base.map(BaseIndex.init), segmentSize: segmentSize, level: level
-        )
+            content: content, base: base.map(BaseIndex.init), segmentSize: size, level: level)
         let results = encoder.runOnAllCores()
         parts.append(
             ReleaseManifest.Part(

@@ -18,7 +18,10 @@ package enum BundleLimits {
     static let hashSlice = 64 << 10
     static let frameSlice = 32 << 10
 
-    package static let defaultSegmentSize = 4 << 20
+    /// Larger segments compress better, but an installation holds one in memory beside its frame.
+    package static let defaultSegmentSize = 6 << 20
+    /// The kernel is compressed already, so its frames are as large as its segments.
+    static let kernelSegmentSize = 2 << 20
     package static let deltaSegmentSize = 1 << 20
     package static let defaultLevel = 19
     package static let levels = 1...19
