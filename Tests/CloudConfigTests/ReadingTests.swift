@@ -13,6 +13,11 @@ import Testing
             ("ca_certs: {trusted: [a]}", "PEM"), ("swap: {size: much}", "must be a size"),
             ("martlet: {scheduler: {rebalance: maybe}}", "true or false"),
             (#"martlet: {registries: [{host: 'a"b'}]}"#, "a registry is"),
+            ("martlet: {registries: [{host: a, password-command: b}]}", "'username' is missing"),
+            (
+                "martlet: {registries: [{host: a, username: a, password: b, password-command: c}]}",
+                "not both"
+            ),
             ("write_files: /a", "must be a list"),
             ("write_files: [{content: a}]", "'path' is missing"),
             ("write_files: [{path: a}]", "must start with '/'"),

@@ -6,7 +6,7 @@
 /// - `EtcdCommand` is a request of etcdctl's v2 verbs, and formats the response.
 /// - `FleetCommand` turns fleetctl's arguments into martlet's, and prints its tables.
 /// - `ImageCollection` chooses the images that may be deleted.
-/// - `PullProgress` decides whether a pull has stalled.
+/// - `PullProgress` decides whether a pull has stalled, and `PullLog` whether it is rate-limited.
 ///
 /// Imports: `Containers`, `Base`. Never: running programs, files, the network.
 package struct Failure: Error, Equatable, Sendable {

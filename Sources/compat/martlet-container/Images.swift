@@ -2,7 +2,6 @@ import Base
 import Compat
 import Containers
 import Daemon
-import EventLoop
 import Glibc
 
 /// Pulls images for the scheduler, and deletes unused ones.
@@ -26,29 +25,12 @@ enum Images {
         // A failure here must not hide the pull's own.
         try? collect(isForced: false)
         do throws(Failure) {
-            try download(image)
+            try PodmanPull(image).run()
         } catch {
             if local == nil { throw error }
             return
         }
         ThisProcess.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
-    }
-
-    /// Runs `podman pull`, and stops it when it stalls.
-    private static func download(_ image: String) throws(Failure) {
-        var progress: PullProgress?
-        var hasStalled = false
-        let pulled = try Subprocess.capture(Podman.command(["pull", "--quiet", "--", image])) {
-            podman in
-            guard !hasStalled else { return podman.kill(SIGKILL) }
-            progress = progress ?? PullProgress(of: podman.process, at: Loop.clock)
-            let io = ThisProcess.text(at: "/proc/\(podman.process)/io") ?? ""
-            let locks = ThisProcess.text(at: "/proc/locks") ?? ""
-            hasStalled = progress?.isStalled(io: io, locks: locks, at: Loop.clock) == true
-            if hasStalled { podman.kill(SIGTERM) }
-        }
-        guard !hasStalled else { throw PullProgress.failure(pulling: image) }
-        guard pulled.code == 0 else { throw Failure("") }
     }
 
     private static var usedPercent: Int {

@@ -1,8 +1,9 @@
 import Compat
 import Daemon
 
-/// martlet-container is `docker`, `rkt`, `etcdctl` or `fleetctl` when it is called by that name. Under
-/// its own name it has the commands that the scheduler and generated units call.
+/// martlet-container is `docker`, `rkt`, `etcdctl`, `fleetctl` or `docker-credential-martlet` when it
+/// is called by that name. Under its own name it has the commands that the scheduler and generated
+/// units call.
 @main
 enum MartletContainer {
     private static let usage = """
@@ -23,6 +24,7 @@ enum MartletContainer {
             case "rkt": ProcessExit.now(try Rkt.run(words))
             case "etcdctl": ProcessExit.now(try Etcdctl.run(words))
             case "fleetctl": ProcessExit.now(try Fleetctl.run(words))
+            case "docker-credential-martlet": ProcessExit.now(CredentialHelper.run(words))
             default: try helper(words.first ?? "", Array(words.dropFirst()))
             }
         } catch {

@@ -9,7 +9,13 @@ extension Reader {
         var line: Int
         var isInsecure = false
         var mirrors: [String] = []
-        var credentials: String?
+        var login: Login?
+    }
+
+    private enum Login {
+        case password(String, user: String)
+        /// `docker-credential-martlet` runs it whenever podman needs the password.
+        case command(String, user: String)
     }
 
     mutating func readRegistries(_ value: YAML?, units: [CloudConfig.Unit]) {
@@ -23,22 +29,43 @@ extension Reader {
             }
             registries[index].isInsecure = registries[index].isInsecure || added.isInsecure
             registries[index].mirrors += added.mirrors
-            registries[index].credentials = added.credentials ?? registries[index].credentials
+            registries[index].login = added.login ?? registries[index].login
         }
         guard let line = registries.first?.line else { return }
         generate(
             "/etc/containers/registries.conf.d/50-cloud-config.conf",
             [DaemonSettings.header] + registries.flatMap(Reader.table), line: line)
-        let logins = registries.compactMap { registry in
-            registry.credentials.map {
-                JSON.Member(
-                    registry.host, .object([.init("auth", .string(Base64.encode(Array($0.utf8))))]))
+        generateLogins(registries, line: line)
+    }
+
+    private mutating func generateLogins(_ registries: [Registry], line: Int) {
+        var (passwords, commands) = ([JSON.Member](), [JSON.Member]())
+        var helpers: [JSON.Member] = []
+        for registry in registries {
+            switch registry.login {
+            case .password(let password, let user)?:
+                let encoded = Base64.encode(Array("\(user):\(password)".utf8))
+                passwords.append(.init(registry.host, .object([.init("auth", .string(encoded))])))
+            case .command(let command, let user)?:
+                let entry: [JSON.Member] = [
+                    .init("username", .string(user)), .init("command", .string(command)),
+                ]
+                commands.append(.init(registry.host, .object(entry)))
+                helpers.append(.init(registry.host, .string("martlet")))
+            case nil: break
             }
         }
-        guard !logins.isEmpty else { return }
+        guard !passwords.isEmpty || !commands.isEmpty else { return }
+        var sections = [JSON.Member("auths", .object(passwords))]
+        if !commands.isEmpty {
+            sections.append(.init("credHelpers", .object(helpers)))
+            generate(
+                "/etc/containers/password-commands.json", [JSON.object(commands).line],
+                mode: 0o600, line: line)
+        }
         generate(
-            Paths.rootHome + "/.config/containers/auth.json",
-            [JSON.object([.init("auths", .object(logins))]).line], mode: 0o600, line: line)
+            Paths.rootHome + "/.config/containers/auth.json", [JSON.object(sections).line],
+            mode: 0o600, line: line)
     }
 
     private static func table(_ registry: Registry) -> [String] {
@@ -63,7 +90,10 @@ extension Reader {
     private mutating func registry(_ item: YAML) -> Registry? {
         let values = section(
             item, "registries",
-            keys: ["host", "insecure", "mirrors", "username", "password", "ca-cert"])
+            keys: [
+                "host", "insecure", "mirrors", "username", "password", "password-command",
+                "ca-cert",
+            ])
         guard item.isMapping,
             let host = requiredText("host", of: values, in: "registries", line: item.line)
         else { return nil }
@@ -76,18 +106,26 @@ extension Reader {
             error(item.line, "a registry is HOST[:PORT], and a mirror [http://]HOST[:PORT][/PATH]")
             return nil
         }
-        if values["username"] != nil || values["password"] != nil {
-            let login = ["username", "password"].compactMap {
-                requiredText($0, of: values, in: "registries", line: item.line)
-            }
-            registry.credentials = login.joined(separator: ":")
-        }
+        registry.login = login(values, line: item.line)
         if let value = values["ca-cert"] {
             generate(
                 "/etc/containers/certs.d/\(host)/ca.crt", certificates(value, "ca-cert"),
                 line: value.line)
         }
         return registry
+    }
+
+    private mutating func login(_ values: [String: YAML], line: Int) -> Login? {
+        let keys = ["password", "password-command"].filter { values[$0] != nil }
+        guard values["username"] != nil || !keys.isEmpty else { return nil }
+        if keys.count > 1 {
+            error(line, "a registry has 'password' or 'password-command', not both")
+        }
+        let key = keys.first ?? "password"
+        let user = requiredText("username", of: values, in: "registries", line: line)
+        let secret = requiredText(key, of: values, in: "registries", line: line)
+        guard let user, let secret else { return nil }
+        return key == "password" ? .password(secret, user: user) : .command(secret, user: user)
     }
 
     private mutating func dockerOptions(_ units: [CloudConfig.Unit]) -> [Registry] {
