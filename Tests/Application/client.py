@@ -1,16 +1,19 @@
 """The sample application's client. It adds rows until SIGTERM, and writes each outcome to a ledger.
 
-usage: client.py LEDGER ADDRESS …
+usage: client.py [--domain NAME --ca FILE] LEDGER ADDRESS …
+
+With --domain it speaks HTTPS, and requires a certificate for that name from this CA.
 
 The requests go to the addresses in turn. As a browser does with a name that has several addresses, the client tries
 the next if it cannot connect. A request that has been sent is never repeated.
 """
 
+import argparse
 import contextlib
 import http.client
 import json
 import signal
-import sys
+import ssl
 import threading
 import time
 import uuid
@@ -33,12 +36,14 @@ def connect(addresses):
     raise ConnectionError("no machine accepts a connection")
 
 
-def add_row(addresses):
+def add_row(addresses, domain, tls):
     row, address = uuid.uuid4().hex, None
     try:
         with contextlib.closing(connect(addresses)) as connection:
             address = connection.host
-            connection.request("POST", f"/rows/{row}")
+            if domain:
+                connection.sock = tls.wrap_socket(connection.sock, server_hostname=domain)
+            connection.request("POST", f"/rows/{row}", headers={"Host": domain or address})
             answer = connection.getresponse()
             body = answer.read()
     except (OSError, http.client.HTTPException) as error:
@@ -48,20 +53,27 @@ def add_row(addresses):
     return Entry(time.monotonic(), row, connection.host, used_cache=json.loads(body)["visits"] is not None)
 
 
-def send(ledger, addresses, thread, ended):
+def send(ledger, addresses, site, thread, ended):
     turn, due = thread, time.monotonic() + INTERVAL * thread / THREADS
     while not ended.wait(due - time.monotonic()):
         turn, due = (turn + 1) % len(addresses), time.monotonic() + INTERVAL
-        ledger.append(add_row(addresses[turn:] + addresses[:turn]))
+        ledger.append(add_row(addresses[turn:] + addresses[:turn], *site))
 
 
-def main(ledger, addresses):
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--domain")
+    parser.add_argument("--ca")
+    parser.add_argument("ledger", type=Ledger)
+    parser.add_argument("addresses", nargs="+")
+    options = parser.parse_args()
+    site = options.domain, options.domain and ssl.create_default_context(cafile=options.ca)
     ended = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
     for thread in range(THREADS):
-        threading.Thread(target=send, args=(ledger, addresses, thread, ended)).start()
+        threading.Thread(target=send, args=(options.ledger, options.addresses, site, thread, ended)).start()
     ended.wait()
 
 
 if __name__ == "__main__":
-    main(Ledger(sys.argv[1]), sys.argv[2:])
+    main()

@@ -1,5 +1,6 @@
 """The web tier, on port 8080. Its answers are JSON.
 
+GET /           a greeting
 POST /rows/ID   201 once the row is committed, with the cache's count of visits (null without the cache)
 GET /rows       the IDs of all rows
 GET /reports    the number of rows that each run of the nightly job counted
@@ -16,6 +17,7 @@ import sys
 import database
 import psycopg2
 
+GREETING = "Hello from the shop"
 QUERIES = {"/rows": "SELECT id FROM rows", "/reports": "SELECT rows FROM reports ORDER BY number"}
 
 
@@ -56,6 +58,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path in QUERIES:
             self.answer(200, lambda: database.execute(QUERIES[self.path]))
+        elif self.path == "/":
+            self.answer(200, lambda: GREETING)
         elif self.path == "/healthz":
             self.answer(200, lambda: "ok")
         else:
