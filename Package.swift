@@ -165,6 +165,7 @@ let package = Package(
         library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Containers", "Base"]),
+        library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
         library("host/ObjectStorage", ["Fetch", "Daemon", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
@@ -401,6 +402,7 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
+                "AttachedFiles",
                 "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
                 "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
                 "Placement", "Records", "Templates", "Tickets", "UnitFiles", "Volumes", "Client",
@@ -445,7 +447,11 @@ let package = Package(
         library("compat/Compat", ["Containers", "Base"]),
         program(
             "compat/martlet-container",
-            ["Compat", "Containers", "CLinux", "CProcess", "Daemon", "Fetch", "EventLoop", "Base"]),
+            [
+                "AttachedFiles", "UnitFiles", "Compat", "Containers", "CLinux", "CProcess",
+                "Daemon",
+                "Fetch", "EventLoop", "Base",
+            ]),
         // testing
         program(
             "testing/martlet-load",
@@ -510,6 +516,7 @@ let package = Package(
         tests("TemplatesTests", ["Templates", "Catalog", "Wire", "Base"]),
         tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
+        tests("AttachedFilesTests", ["AttachedFiles", "UnitFiles", "Daemon"]),
         tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests(

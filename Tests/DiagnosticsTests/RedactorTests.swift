@@ -72,6 +72,20 @@ import Testing
             redactor, secrets + ["sixth-value", "seventh"], but: ["nginx", "/usr/bin/podman"])
     }
 
+    @Test func anAttachedFileGivesAwayItsPasswords() {
+        let text = """
+            [X-Martlet]
+            File=:/a
+            [X-File /a]
+            File=0644 - - ""
+            Line=|password: first-value|
+            Line=|root = /usr/share/nginx/html|
+            """
+        var redactor = Redactor()
+        redactor.learn(unitFile: text)
+        expectKnown(redactor, ["first-value"], but: ["/usr/share/nginx/html"])
+    }
+
     @Test func aCloudConfigGivesAwayItsFilesCommandsAndCredentials() {
         var redactor = Redactor()
         redactor.learn(

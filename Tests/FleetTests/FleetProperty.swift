@@ -32,6 +32,13 @@ enum FleetProperty {
         let file = UnitFile(text)
         _ = UnitSpec(file, of: name, &faults)
         precondition(faults.count <= UnitFiles.Limits.faults, "too many faults are told")
+        if let mounts = try? FileMount.all(in: file), !mounts.isEmpty {
+            let again = try? FileMount.all(in: UnitFile(mounts.map(\.unitText).joined()))
+            precondition(again == mounts, "attached files change when they are written again")
+            let names = mounts.flatMap(\.files).flatMap { $0.path.utf8.split(separator: 0x2F) }
+            precondition(
+                !names.contains { $0.elementsEqual("..".utf8) }, "a file leads out of its mount")
+        }
         guard file.faults.isEmpty,
             let once = try? FleetUnitOptions.text(FleetUnitOptions.json(of: text))
         else { return }

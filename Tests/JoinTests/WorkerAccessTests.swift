@@ -39,7 +39,7 @@ import Wire
     }
 
     @Test func permissionsFollowAnAssignment() {
-        let text = "[Service]\nExecStart=/bin/true\n[X-Martlet]\nSecret=db\nExclusive=yes\n"
+        let text = "[Service]\nExecStart=/bin/true\n[X-Martlet]\nSecret=db:other\nExclusive=yes\n"
         let idle = access().grants
         let running = access(
             [("shop:a.service", Assignment(text: text, target: .running))], held: idle)

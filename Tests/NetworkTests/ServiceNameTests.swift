@@ -54,6 +54,25 @@ import Wire
                 && resolve("db.staging.svc.cluster.local") == staging)
     }
 
+    @Test mutating func aServiceWithoutAPortHasAllPortsAndNoSRVRecord() {
+        cluster.run("my_db", "shop:my_db.service", on: "m2") {
+            ($0.port, $0.containerPort) = (0, 0)
+        }
+        #expect(resolve("my_db", in: "shop") == cluster.address("shop:my_db"))
+        #expect(resolve("my_db.service.martlet") == "10.24.17.9")
+        let rules = cluster.host("m1").rules
+        #expect(rules.contains("dnat to numgen inc mod 1 map { 0 : 10.24.17.9 }"))
+        #expect(!rules.contains("dport 0"))
+        let outcome = NameResolver(domain: DomainName("martlet")!, skyDomain: DomainName("sky")!)
+            .resolve(
+                Question(DomainName("my_db.service.martlet")!, .srv, id: 1), in: cluster.catalog)
+        guard case .answer(let answer, _) = outcome else {
+            Issue.record("the query was not answered")
+            return
+        }
+        #expect(answer.code == .noError && answer.records.isEmpty)
+    }
+
     @Test mutating func aNameThatOnlyOneNamespaceHasResolvesEverywhere() {
         cluster.run("db", "staging:db.service", on: "m2")
         #expect(resolve("db.service.martlet") == "10.24.17.9" && cluster.catalog.names == ["db"])

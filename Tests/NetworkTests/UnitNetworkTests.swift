@@ -44,6 +44,17 @@ import UnitFiles
         #expect(service.port == port && source.ranges(of: "PublishPort=").count == 1)
     }
 
+    @Test func aContainerWithoutAPortHasAnAddressAndPublishesNothing() throws {
+        let (source, service) = try install("[Container]\nImage=db\n[X-Service]\nPort=none")
+        #expect(service.port == 0 && service.containerAddress == "10.24.16.9")
+        #expect(!source.contains("PublishPort="))
+    }
+
+    @Test func twoNamesForOnePortPublishItOnce() throws {
+        let text = Self.web + "[X-Service b]\nName=www\nPort=80"
+        #expect(try install(text, isOnNetwork: false).source.ranges(of: "PublishPort=").count == 1)
+    }
+
     @Test func aUnitThatRunsPodmanItselfCanTakeAnAddress() throws {
         let text =
             "[Service]\nExecStart=podman run --network=${MARTLET_NETWORK} -p ${MARTLET_PORT}:80 web\n[X-Service]\nPort=auto"

@@ -24,6 +24,38 @@ import Wire
         #expect(offers.map(\.port) == [8080])
     }
 
+    @Test func aServiceWithoutAPortHasNoCheckByDefault() {
+        let sections = read("[X-Service]\nPort=none\n[X-Service b]\nName=my_db\nPort=none")
+        #expect(sections.faults.isEmpty && sections.services.map(\.name) == ["web", "my_db"])
+        #expect(sections.services.allSatisfy { $0.port == 0 && $0.check == .none })
+    }
+
+    @Test(arguments: ["Check=tcp", "Check=http:/", "Meta.Route=127.1.0.1:80", "Domain=example.org"])
+    func whatNeedsAPortIsRefusedWithoutOne(option: String) {
+        let sections = read("[X-Service]\nPort=none\n\(option)")
+        #expect(sections.services.isEmpty)
+        #expect(sections.faults.first?.message.hasSuffix("combined with Port=none") == true)
+    }
+
+    @Test func aContainersVerdictIsSeenSoonAndCountsAtOnce() throws {
+        var services = LocalServices(
+            Host(machine: "m", address: "10.0.0.1"), generator: SeededGenerator(seed: 1, name: ""))
+        var now = Instant.zero
+        let declared = read("[X-Service]\nPort=none\nCheck=container\nCheckInterval=30s").services
+        services.declare("web.service", declared, at: now, wall: now)
+        services.setState("web.service", .up, at: now, wall: now)
+        func probe(_ complaint: String?) throws -> ServiceCondition? {
+            now = services.nextDue
+            let probe = try #require(services.takeDueProbes(at: now).first)
+            #expect(probe.readyFile == "/run/martlet-readiness/web.service")
+            services.recordProbe(probe.id, complaint, at: now, wall: now)
+            return services.takeChanges().last?.instance?.condition
+        }
+        for _ in 0..<50 { #expect(try probe("no") != .failing) }
+        #expect(services.nextDue.since(now) <= .milliseconds(220))
+        #expect(try [probe(nil), probe("no"), probe(nil)] == [.healthy, .failing, .healthy])
+    }
+
     @Test func aDropInChangesSingleSettings() {
         let files = [
             ("/usr/lib/web.service", "[X-Service]\nPort=80\nTags=a\nWeight=5"),
@@ -45,7 +77,7 @@ import Wire
     @Test(arguments: [
         (
             "[X-Service]\nPort=0",
-            "f:2: invalid value '0' for Port=; expected a port from 1 to 65535"
+            "f:2: invalid value '0' for Port=; expected a port from 1 to 65535, or none"
         ),
         ("[X-Service]\nPort 80", "f:2: expected 'Option=value'"),
         ("[X-Service]\nName=x", "f:1: [X-Service] has no Port="),

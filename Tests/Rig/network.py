@@ -1,6 +1,8 @@
 """The container network and the firewall, on the member n1 and the worker n2. The tests run in order."""
 
 import base64
+import hashlib
+import shutil
 import sys
 
 from application import SETTINGS
@@ -47,6 +49,50 @@ metadata: {{name: api, namespace: staging}}
 spec:
   selector: {{app: pod}}
   ports: [{{name: a, port: 90, targetPort: 8080}}, {{name: b, port: 91, targetPort: 8081}}]
+"""
+CARRIER = f"""\
+[Container]
+Image={PROBE}
+User=1234
+Exec=httpd -f -p 8000 -h /srv
+StopTimeout=0
+Volume=./site:/edit
+[X-Service]
+Name=my_carrier
+Port=none
+Drain=0
+[X-Martlet]
+MachineID=n2
+Update=healthy=0s
+File=site:/srv
+File=logo:/etc/it's 100% $A:mode=0400
+Secret=db_password.3:db_password key.new key:/etc/key
+"""
+# The check passes only with the container's user, variables and working directory.
+CHECKED = f"""\
+[Container]
+Image={PROBE}
+User=1234
+WorkingDir=/www
+Tmpfs=/www:mode=1777
+Environment=NAME=ready
+Exec=sh -c "echo yes >ready.html; exec httpd -f -p 8000"
+StopTimeout=0
+HealthCmd=test -O "$$NAME"
+HealthInterval={{interval}}
+HealthRetries=2
+HealthOnFailure=none
+[X-Service]
+Port=none
+Check=container
+Drain=0
+[X-Service alias]
+Name=second_name
+Port=none
+Check=container
+Drain=0
+[X-Fleet]
+MachineID=n2
 """
 
 
@@ -144,6 +190,59 @@ def test_a_connection_survives_the_restart_of_every_daemon():
             sh(name, f"systemctl restart martlet.target; systemctl start {DAEMON}")
     assert "nameserver" in sh("n1", "cat /etc/resolv.conf")
     until("it is answered", lambda: "production" in sh("n1", "podman exec app sh -c 'touch /go; cat /page'"))
+
+
+def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
+    def inside(script):
+        return node("n2", "podman", "exec", "carrier", "sh", "-c", script, check=False).stdout
+
+    (FOLDER / "site" / "empty").mkdir(parents=True)
+    save("site/index.html", "one").chmod(0o600)
+    save("site/it's 100%.sh", "#!/bin/sh\necho ran\n").chmod(0o700)
+    (FOLDER / "logo").write_bytes(bytes(range(256)))
+    for name in ("db_password.3", "key", "key.new"):
+        martlet("secret", "put", name, save("value", f"<{name}>"))
+    unit = save("carrier.container", CARRIER)
+    assert "is not kept" in martlet("unit", "apply", unit).stderr
+    await_page("n1", "app", "my_carrier:8000", "one")
+    assert inside("/srv/*.sh; ls -d /srv/empty; touch /srv/new || echo refused") == "ran\n/srv/empty\nrefused\n"
+    assert inside("md5sum <\"/etc/it's 100% \\$A\"").split()[0] == hashlib.md5(bytes(range(256))).hexdigest()
+    assert inside("ls /run/secrets; cat /run/secrets/* /etc/key") == "db_password\nkey.new\n<db_password.3><key.new><key>"
+    assert inside("echo changed >>/edit/index.html; cat /edit/index.html") == "onechanged\n"
+
+    save("site/index.html", "two")
+    martlet("unit", "verify", unit)
+    assert "+Text=|two|" in martlet("unit", "diff", unit, code=None).stdout
+    martlet("unit", "apply", unit)
+    assert inside("cat /srv/index.html /edit/index.html") == "twotwo"
+    martlet("unit", "revert", "carrier")
+    assert inside("cat /srv/index.html /edit/index.html") == "oneone"
+    shutil.rmtree(FOLDER / "site")
+    stored = save("carrier.container", martlet("unit", "cat", "carrier").stdout)
+    assert "nothing to change" in martlet("unit", "apply", stored).stdout
+    martlet("unit", "destroy", "--yes", "carrier")
+
+
+def test_a_container_without_a_port_is_healthy_while_its_own_check_passes():
+    def begin(interval):
+        martlet("unit", "apply", "--no-block", save("checked.container", CHECKED.format(interval=interval)))
+        until("it is starting", lambda: conditions("checked") == ["starting"])
+
+    def await_condition(command, condition):
+        sh("n2", f"podman exec checked {command} /www/ready")
+        until(f"it is {condition}", lambda: conditions("checked") == conditions("second_name") == [condition])
+
+    # With this interval, podman's own next check comes long after the test.
+    begin("1h")
+    await_condition("touch", "well")
+    for name in ("checked:8000", "second_name:8000"):
+        await_page("n1", "app", f"{name}/ready.html", "yes")
+    assert failed_step("checked", "--from", "app") is None
+    begin("1s")
+    await_condition("touch", "well")
+    await_condition("rm", "failing")
+    await_condition("touch", "well")
+    martlet("unit", "destroy", "--yes", "checked")
 
 
 @slow

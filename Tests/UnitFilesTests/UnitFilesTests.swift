@@ -222,7 +222,7 @@ private func unitSpec(
         ("[X-Martlet]\nRetry=often", "invalid number"),
         ("[X-Martlet]\nHealth=http:/", "needs a port"),
         ("[X-Martlet]\nHealth=80 look", "invalid health check"),
-        ("[X-Martlet]\nSecret=a/b", "invalid name"),
+        ("[X-Martlet]\nSecret=a/b", "invalid secret name"),
         ("[X-Martlet]\nExclusive=maybe", "yes or no"),
         ("[X-Martlet]\nSchedule=now and then", "invalid schedule"),
         ("[X-Martlet]\nJob=yes\nGlobal=yes", "cannot be combined with Global="),

@@ -7,7 +7,7 @@ const logLines = 1000;
 
 function serviceTable(rows) {
   const state = (row) => (row.healthy === row.total ? "healthy" : row.healthy ? "warning" : "failing");
-  const instance = (one) => [link("units", one.unit), " on ", link("machines", one.machine), " ", h("code.name", {}, `${one.address}:${one.port}`),
+  const instance = (one) => [link("units", one.unit), " on ", link("machines", one.machine), " ", h("code.name", {}, one.port ? `${one.address}:${one.port}` : one.address),
     !one.healthy && h("span.error", {}, ` ${one.reason || "not healthy"}`)];
   return table({
     Service: (row) => h("span.name", {}, row.service), Healthy: (row) => badge(`${row.healthy} of ${row.total}`, state(row)),

@@ -36,7 +36,7 @@ struct ListedService {
         instances = catalog[id].instances
         places = instances.map { instance in
             let endpoint = catalog.plan.endpoint(of: instance, from: instance.machine)
-            return endpoint.flatMap { $0.isContainer ? "\($0.address):\($0.port)" : nil }
+            return endpoint.flatMap { $0.isContainer ? $0.place : nil }
                 ?? Rendering.place(instance)
         }
     }
@@ -151,8 +151,10 @@ package struct ServiceCheckVerb: Verb {
                         ("name", .string($0.name)), ("port", .integer(Int64($0.port))),
                     ])
                 }),
-            or: text.services.map { "declares service '\($0.name)' on port \($0.port)" }.joined(
-                separator: "\n")
+            or: text.services.map {
+                "declares service '\($0.name)' "
+                    + ($0.isPortless ? "without a port" : "on port \($0.port)")
+            }.joined(separator: "\n")
         )
     }
 }
@@ -406,8 +408,7 @@ extension Rendering {
     }
 
     fileprivate static func place(_ instance: Instance) -> String {
-        let address = instance.address
-        return (address.contains(":") ? "[\(address)]" : address) + ":\(instance.port)"
+        NetworkPlan.Endpoint(instance.address, instance.port).place
     }
 
     private static func fields(of instance: Instance) -> [(String, JSON)] {

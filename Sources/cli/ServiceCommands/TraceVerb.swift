@@ -103,7 +103,7 @@ private struct Trace {
     mutating func connect(on loop: Loop) {
         var balancer = Balancer(policy)
         _ = balancer.setBackends(
-            service.routable.filter { $0.transport == .tcp }.map(Backend.init))
+            service.routable.filter { $0.transport == .tcp && $0.hasPort }.map(Backend.init))
         var tried: [Int] = []
         while !isConnected,
             let choice = balancer.choose(for: 0, besides: tried, at: Loop.clock)
@@ -253,7 +253,7 @@ private struct Trace {
     }
 
     private static func address(_ instance: Instance) -> String {
-        Address.host(instance.address, port: UInt16(truncatingIfNeeded: instance.port)).description
+        NetworkPlan.Endpoint(instance.address, instance.port).place
     }
 
     private static func name(of condition: ServiceCondition) -> String {

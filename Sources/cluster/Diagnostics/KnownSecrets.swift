@@ -24,7 +24,11 @@ extension Redactor {
 
     /// The values of `Environment=` and credentials, and those that command lines set or name as secret.
     package mutating func learn(unitFile text: String) {
-        for setting in UnitFile(text).settings {
+        let file = UnitFile(text)
+        for attached in ((try? FileMount.all(in: file)) ?? []).flatMap(\.files) {
+            learn(attachedFile: attached.content ?? [])
+        }
+        for setting in file.settings where !setting.isAttachment {
             if setting.key.hasPrefix("SetCredential") {
                 learn(value: setting.value.drop { $0 != ":" }.dropFirst())
             }
@@ -42,6 +46,15 @@ extension Redactor {
                     learn(value: assignment[split...].dropFirst())
                 }
             }
+        }
+    }
+
+    /// Most of a configuration file is not secret, so only URLs and settings named as secret count.
+    private mutating func learn(attachedFile bytes: [UInt8]) {
+        for line in String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline) {
+            learnParts(ofURL: line)
+            guard let split = line.firstIndex(where: { $0 == "=" || $0 == ":" }) else { continue }
+            if line[..<split].isSecretName { learn(value: line[split...].dropFirst()) }
         }
     }
 

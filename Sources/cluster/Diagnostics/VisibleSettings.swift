@@ -41,7 +41,8 @@ package enum VisibleSettings {
 
     package static func text(ofUnit text: String) -> String {
         var (lines, section) = ([String](), "")
-        for setting in UnitFile(text).settings where isName(setting.key[...]) {
+        for setting in UnitFile(text).settings
+        where isName(setting.key[...]) && !setting.isAttachment {
             if setting.section != section { lines.append("[\(setting.section)]") }
             section = setting.section
             let value = unitOptions.contains(setting.key) ? setting.value : Redactor.mark

@@ -9,6 +9,12 @@ package struct NetworkPlan: Equatable, Sendable {
         /// The address is a container's own, so all its ports belong to the instance.
         package var isContainer = false
 
+        /// "ADDRESS:PORT", or the address alone for an instance without a port.
+        package var place: String {
+            guard port != 0 else { return address }
+            return (address.contains(":") ? "[\(address)]" : address) + ":\(port)"
+        }
+
         package init(_ address: String, _ port: UInt32, isContainer: Bool = false) {
             (self.address, self.port) = (address, UInt16(truncatingIfNeeded: port))
             self.isContainer = isContainer
@@ -92,7 +98,7 @@ package struct NetworkPlan: Equatable, Sendable {
         }
         guard let subnet, hasTunnels(instance.machine) else { return registered }
         if IPv4Address(instance.containerAddress).map(subnet.contains) == true,
-            (1...65_535).contains(instance.containerPort)
+            (1...65_535).contains(instance.containerPort) || !instance.hasPort
         {
             return Endpoint(instance.containerAddress, instance.containerPort, isContainer: true)
         }

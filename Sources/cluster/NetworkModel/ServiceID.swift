@@ -49,9 +49,13 @@ extension Instance {
 
     package var route: String? { labels.first { $0.name == "Route" }?.value }
 
+    /// False with `Port=none`: it has only an address.
+    package var hasPort: Bool { port != 0 }
+
     /// Its ports at the service's address. A port of the machine may be another on each, so that of the
     /// route counts too.
     package var servicePorts: [UInt16] {
+        guard hasPort else { return [] }
         let route = route.flatMap { RouteAddress($0) }
         if let route, route.isImported { return [route.port] }
         guard containerPort == 0 else { return [UInt16(clamping: containerPort)] }

@@ -156,7 +156,7 @@ extension ClusterView {
         var seen: Set<String> = []
         let own = instances.filter {
             $0.key.machine == machine && $0.value.condition == .healthy
-                && $0.value.transport == .tcp
+                && $0.value.transport == .tcp && $0.value.port != 0
         }
         return own.sorted { $0.key < $1.key }.filter { seen.insert($0.key.service).inserted }
             .prefix(RolloutLimits.probedServices).map { id, instance in

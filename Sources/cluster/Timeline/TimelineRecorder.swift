@@ -73,7 +73,7 @@ package struct TimelineRecorder: Sendable {
         case .update(let name, let record): (.update, name, nil, update(record))
         case .rollout(_, let record): (.update, "", nil, rollout(record))
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
-        case .pushedImages, .imagePin: nil
+        case .pushedImages, .imagePin, .project, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
             .webhookStatus, .backups, .caRotation, .networkStatus, .networkPlan:
             nil

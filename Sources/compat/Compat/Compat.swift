@@ -7,6 +7,7 @@
 /// - `FleetCommand` turns fleetctl's arguments into martlet's, and prints its tables.
 /// - `ImageCollection` chooses the images that may be deleted.
 /// - `PullProgress` decides whether a pull has stalled, and `PullLog` whether it is rate-limited.
+/// - `ContainerHealth` is the verdict and the schedule of a container's own health check.
 ///
 /// Imports: `Containers`, `Base`. Never: running programs, files, the network.
 package struct Failure: Error, Equatable, Sendable {

@@ -1,5 +1,7 @@
+import AttachedFiles
 import Compat
 import Daemon
+import UnitFiles
 
 /// martlet-container is `docker`, `rkt`, `etcdctl`, `fleetctl` or `docker-credential-martlet` when it
 /// is called by that name. Under its own name it has the commands that the scheduler and generated
@@ -10,6 +12,8 @@ enum MartletContainer {
         usage: martlet-container pull IMAGE                 pull an image, and print its digest
                martlet-container gc [--force]               delete unused images if space is short
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
+               martlet-container health CONTAINER FILE      keep FILE while the container is healthy
+               martlet-container unpack UNIT-FILE DIRECTORY write the files that a unit carries
                martlet-container env FILE VARIABLE=SECRET/KEY...
                martlet-container files DIRECTORY SECRET [KEY=PATH...]
                martlet-container ports FILE HOST-PORT:PORT...
@@ -46,12 +50,24 @@ enum MartletContainer {
         }
     }
 
+    private static func unpack(_ unit: String, to folder: String) throws(Failure) {
+        // The copies of the last start are still there with RuntimeDirectoryPreserve=.
+        if FileStamp(of: folder) != nil { try Subprocess.output(of: ["rm", "-rf", "--", folder]) }
+        try ThisProcess.files("write the files of '\(unit)'") {
+            let bytes = try SmallFile.read(unit, limit: UnitFiles.Limits.file)
+            let file = UnitFile(String(decoding: bytes, as: UTF8.self))
+            try AttachedFiles.write(FileMount.all(in: file), to: folder)
+        }
+    }
+
     private static func helper(_ verb: String, _ words: [String]) throws(Failure) {
         switch (verb, words.count) {
         case ("pull", 1): try Images.pull(words[0])
         case ("gc", _) where words.isEmpty || words == ["--force"]:
             try Images.collect(isForced: !words.isEmpty)
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
+        case ("health", 2): try HealthRunner(container: words[0], readyFile: words[1]).run()
+        case ("unpack", 2): try unpack(words[0], to: words[1])
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
         case ("ports", 2...): try writePublications(Array(words[1...]), to: words[0])

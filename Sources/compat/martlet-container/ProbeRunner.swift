@@ -14,8 +14,7 @@ import Glibc
 final class ProbeRunner {
     private let loop = Loop()
     private let name: String
-    private let id: String
-    private let process: Int64
+    private let container: RunningContainer
     private let began = Loop.clock
     private var probes: [ContainerProbe]
     private var timers: [Int: Timer] = [:]
@@ -26,10 +25,8 @@ final class ProbeRunner {
         probes = ((try? JSON(parsing: Array(text.utf8)))?.items ?? []).compactMap(
             ContainerProbe.init)
         guard !probes.isEmpty else { throw Failure("invalid probes", exitCode: 2) }
-        guard let found = try Podman.inspect("container", container), let id = found["Id"]?.text,
-            let process = found["State"]?["Pid"]?.integer, process > 0
-        else { throw Failure("the container '\(container)' is not running") }
-        (name, self.id, self.process) = (container, id, process)
+        name = container
+        self.container = try RunningContainer(container)
     }
 
     func run() throws(Failure) {
@@ -59,26 +56,20 @@ final class ProbeRunner {
     }
 
     private func probe(_ index: Int) {
-        guard FileStamp(of: "/proc/\(process)") != nil else {
+        guard container.isRunning else {
             try? SmallFile.remove(readyFile)
             return loop.stop()
         }
-        let timeout = probes[index].timeout
-        // On SIGTERM the runtime passes the signal to the command; SIGKILL would leave it running.
-        let words = ["timeout", "--kill-after=1", "\(timeout)"] + command(probes[index].handler)
-        Subprocess.start(words, timeout: .seconds(UInt64(timeout) + 2), on: loop) { [self] done in
-            let reason =
-                [124, 137, nil].contains(done.status)
-                ? "timed out"
-                : done.errors.hasPrefix("'timeout'") ? "exit code \(done.status ?? 0)" : done.errors
-            record(index, success: done.status == 0, reason)
+        let timeout = Instant.Span.seconds(UInt64(probes[index].timeout))
+        Subprocess.probe(command(probes[index].handler), timeout: timeout, on: loop) { [self] in
+            record(index, success: $0 == nil, $0 ?? "")
         }
     }
 
     private func command(_ handler: ContainerProbe.Handler) -> [String] {
-        let enter = ["nsenter", "--target=\(process)", "--net"]
+        let enter = ["nsenter", "--target=\(container.process)", "--net"]
         return switch handler {
-        case .exec(let words): [ContainerPaths.runtime, "exec", id] + words
+        case .exec(let words): [ContainerPaths.runtime, "exec", container.id] + words
         case .tcp(let port): enter + ["bash", "-c", ": </dev/tcp/127.0.0.1/\(port)"]
         case .http(let url, let headers):
             enter + ["curl", "-fsSgk", "-o", "/dev/null", "-A", "kube-probe/1.0"]
@@ -100,7 +91,7 @@ final class ProbeRunner {
     private func setReady(_ isReady: Bool, _ reason: String) {
         guard isReady != (FileStamp(of: readyFile) != nil) else { return }
         guard !isReady else {
-            ThisProcess.write(line: id, toFile: readyFile)
+            ThisProcess.write(line: container.id, toFile: readyFile)
             return
         }
         ThisProcess.printError("the readiness probe failed: \(reason)")
@@ -110,6 +101,6 @@ final class ProbeRunner {
     private func stopContainer(_ reason: String) {
         ThisProcess.printError("\(reason); stopping the container")
         try? SmallFile.remove(readyFile)
-        try? ThisProcess.exec(Podman.command(["stop", id]))
+        try? ThisProcess.exec(Podman.command(["stop", container.id]))
     }
 }

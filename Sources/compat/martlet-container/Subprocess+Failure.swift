@@ -1,3 +1,4 @@
+import Base
 import Compat
 import Daemon
 import EventLoop
@@ -24,6 +25,23 @@ extension Subprocess {
         let done = try capture(words)
         guard done.code == 0 else { throw Failure("") }
         return done.output
+    }
+
+    /// Runs a probe in the background. `then` gets nil for success, or the reason for the failure.
+    static func probe(
+        _ command: [String], timeout: Instant.Span, on loop: Loop, then: @escaping (String?) -> Void
+    ) {
+        let seconds = Double(timeout.nanoseconds) / 1e9
+        // On SIGTERM the runtime passes the signal to the command; SIGKILL would leave it running.
+        let words = ["timeout", "--kill-after=1", "\(seconds)"] + command
+        let limit = Instant.Span(nanoseconds: timeout.nanoseconds + 2_000_000_000)
+        start(words, timeout: limit, on: loop) { done in
+            let reason =
+                [124, 137, nil].contains(done.status)
+                ? "timed out"
+                : done.errors.hasPrefix("'timeout'") ? "exit code \(done.status ?? 0)" : done.errors
+            then(done.status == 0 ? nil : reason)
+        }
     }
 
     private func requireExitCode() throws(Failure) -> Int32 {

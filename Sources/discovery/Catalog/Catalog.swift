@@ -87,7 +87,7 @@ package struct Catalog: Equatable, Sendable {
 
     /// The key says which machine has written the record.
     private static func isSound(_ instance: Instance, under id: String) -> Bool {
-        (1...65_535).contains(instance.port) && !instance.address.isEmpty
+        instance.port <= 65_535 && !instance.address.isEmpty
             && id.split(separator: "/").prefix(2) == [instance.service[...], instance.machine[...]]
     }
 

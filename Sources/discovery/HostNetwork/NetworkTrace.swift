@@ -139,10 +139,13 @@ package struct NetworkTrace {
                 "\(title) has \(instance.address), which is not in its machine's subnet")
             return
         }
-        let host = endpoint.address.contains(":") ? "[\(endpoint.address)]" : endpoint.address
-        let place = "\(host):\(endpoint.port)"
+        let place = endpoint.place
         guard hasTunnel(to: instance.machine) else {
             return attempts.append((place, "the tunnel fails"))
+        }
+        guard instance.hasPort else {
+            add(.instance, true, "\(title) is registered at \(place); it declares no port to try")
+            return
         }
         guard instance.transport == .tcp else {
             add(.instance, true, "\(title) is registered at \(place); UDP is not tried")
@@ -196,7 +199,7 @@ package struct NetworkTrace {
 
     private mutating func connectToService(_ instances: [Instance]) {
         guard let address,
-            let port = instances.first(where: { $0.transport == .tcp })?.servicePorts.first
+            let port = instances.filter({ $0.transport == .tcp }).flatMap(\.servicePorts).first
         else { return }
         let error = connectionError(address.description, port)
         let text =

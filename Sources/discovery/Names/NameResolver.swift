@@ -274,7 +274,7 @@ package struct NameResolver: Equatable, Sendable {
         _ instances: [Instance], _ question: Question, _ catalog: Catalog
     ) -> Answer {
         var answer = Answer()
-        for instance in instances {
+        for instance in instances where instance.hasPort {
             guard let address = IPAddress(instance.address) else { continue }
             let target = target(instance, address, catalog)
             answer.records.append(

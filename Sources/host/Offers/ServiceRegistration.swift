@@ -26,6 +26,12 @@ package struct ServiceRegistration: Equatable, Sendable {
 
     package init(name: String) { self.name = name }
 
+    var optionThatNeedsPort: String? {
+        if check.needsPort { return "a Check= that connects" }
+        if !domains.isEmpty { return "Domain=" }
+        return labels.contains { $0.name == "Route" } ? "Meta.Route=" : nil
+    }
+
     /// Whether `text` is usable as a DNS label, as service names, tags and zones must be.
     package static func isName(_ text: String) -> Bool {
         let bytes = Array(text.utf8)

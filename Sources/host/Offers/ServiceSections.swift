@@ -80,8 +80,8 @@ package struct ServiceSections {
         let why: String?
         if offer.port == 0, !offer.isPortless {
             why = "[\(section.title)] has no Port="
-        } else if offer.isPortless, offer.check.needsPort {
-            why = "the Check= of [\(section.title)] needs a port, but it has Port=none"
+        } else if offer.isPortless, let option = offer.optionThatNeedsPort {
+            why = "\(option) in [\(section.title)] cannot be combined with Port=none"
         } else if !ServiceRegistration.isName(offer.name) {
             why = "'\(offer.name)' is not a valid service name; set Name="
         } else if services.contains(where: { $0.name == offer.name && $0.port == offer.port }) {

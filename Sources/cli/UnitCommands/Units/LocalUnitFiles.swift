@@ -1,3 +1,4 @@
+internal import AttachedFiles
 internal import Base
 internal import ClusterModel
 internal import CommandBase
@@ -69,12 +70,22 @@ extension LocalUnitFile {
             ? String(quadlet) : path
     }
 
-    /// Reads a file, and checks it as the scheduler would.
+    /// Reads a file and the files that it names, and checks it as the scheduler would.
     init(_ path: String, as name: UnitName) throws(CommandError) {
         self.init(name: name, path: path, text: try LocalUnitFile.text(at: path))
+        try attachFiles(in: path.lastIndex(of: "/").map { String(path[..<$0]) } ?? ".")
         var faults: [UnitFault] = []
         _ = UnitSpec(UnitFile(text), of: name, &faults)
         guard faults.isEmpty else { throw invalid(faults) }
+    }
+
+    /// Makes the files that the unit names part of its text. Relative ones are in `folder`.
+    mutating func attachFiles(in folder: String) throws(CommandError) {
+        do {
+            text = try AttachedFiles.attach(to: text, of: name, in: folder)
+        } catch {
+            throw invalid([error])
+        }
     }
 
     /// UTF-16 is converted. UTF-8 keeps its bytes, because systemd reads it as it is.

@@ -14,6 +14,9 @@ package struct RunVerb: Verb {
             "martlet run nginx:1.27 --name web --port auto:80 --count 6"),
         Example(
             "Use Docker's flags", "martlet run nginx:1.27 -p 8080:80 -e TZ=UTC -v site:/srv"),
+        Example(
+            "Send a configuration file along",
+            "martlet run nginx:1.27 --port 80 --file nginx.conf:/etc/nginx/nginx.conf"),
         Example("Save the file to edit it", "martlet run redis --dry-run > redis@.container"),
     ]
     package static var configuration: CommandConfiguration {
@@ -61,15 +64,23 @@ package struct RunVerb: Verb {
         name: .shortAndLong,
         help: ArgumentHelp(
             "Mount a volume or a host path. With a volume, each instance stays on its machine. "
-                + "May be repeated.", valueName: "source:path"))
+                + "A source that starts with '.' is copied, as with --file. May be repeated.",
+            valueName: "source:path"))
     package var volume: [String] = []
+    @Option(
+        name: .customLong("file"),
+        help: ArgumentHelp(
+            "Mount a copy of a local file or directory, which becomes part of the unit. It is "
+                + "read-only unless ':rw' follows. May be repeated.", valueName: "source:path"))
+    package var files: [String] = []
     @Flag(help: "Let instances move and leave their volumes behind, as for a cache.")
     package var ephemeral = false
     @Flag(help: "Keep each instance on its machine, as for data in a host path.")
     package var sticky = false
     @Option(
         help: ArgumentHelp(
-            "Provide a secret as /run/secrets/NAME. May be repeated.", valueName: "name"))
+            "Provide a secret as /run/secrets/NAME. NAME:TARGET gives it another file name, or an "
+                + "absolute path. May be repeated.", valueName: "name"))
     package var secret: [String] = []
     @Option(
         name: .shortAndLong,
@@ -105,7 +116,8 @@ package struct RunVerb: Verb {
         }
         let unit = try session.unitName(stem + "@.service")
         let quadlet = try text(stem, variables: try variables(session))
-        let file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: quadlet)
+        var file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: quadlet)
+        try file.attachFiles(in: ".")
         guard dryRun else {
             try session.apply([file], noBlock: noBlock)
             return
@@ -131,7 +143,8 @@ package struct RunVerb: Verb {
 
     private func text(_ stem: String, variables: [String]) throws(CommandError) -> String {
         let plain =
-            [image] + volume + secret + publicPorts + [memory, check, route].compactMap { $0 }
+            [image] + volume + files + secret + publicPorts
+            + [memory, check, route].compactMap { $0 }
         if let bad = plain.first(where: {
             $0.unicodeScalars.contains { $0.value < 0x20 || "\\$".unicodeScalars.contains($0) }
         }) {
@@ -147,7 +160,7 @@ package struct RunVerb: Verb {
         var lines = ["[Container]", "Image=\(literal(image))"]
         lines += ports.map { "PublishPort=\($0.publication)" }
         lines += variables.map { "Environment=\(RunVerb.quoted($0))" }
-        lines += volume.map { "Volume=\(literal($0))" }
+        lines += volume.map { "Volume=\(FileOption.isRelative(volume: $0) ? $0 : literal($0))" }
         if !command.isEmpty {
             lines.append("Exec=" + command.map(RunVerb.quoted).joined(separator: " "))
         }
@@ -159,6 +172,7 @@ package struct RunVerb: Verb {
                 .compactMap { $0 }
         }
         lines += ["", "[X-Martlet]", "Count=\(count)"] + secret.map { "Secret=\($0)" }
+        lines += files.map { "File=\($0)" }
         if let memory { lines.append("Memory=\(memory)") }
         lines += publicPorts.map { "Public=\(literal($0))" }
         lines += ports.compactMap(\.opened).map { "Public=\($0)" }

@@ -9,16 +9,10 @@ extension CommandContext {
     /// The store key of `[NAMESPACE:]NAME`. Throws unless `Secret=` would accept each part.
     fileprivate func key(ofSecret name: String) throws(CommandError) -> [UInt8] {
         let words = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-        for word in words {
-            var faults: [UnitFault] = []
-            let file = UnitFile("[X-Martlet]\nSecret=\(word)")
-            guard let unit = try? UnitName("any"),
-                UnitSpec(file, of: unit, &faults).secrets == [String(word)]
-            else {
-                throw .usage(
-                    "invalid secret name '\(name)': use letters, digits and '-', "
-                        + "optionally after 'NAMESPACE:'")
-            }
+        guard words.allSatisfy({ SecretMount.isName(String($0)) }) else {
+            throw .usage(
+                "invalid secret name '\(name)': use \(SecretMount.nameSyntax), optionally after "
+                    + "'NAMESPACE:'")
         }
         return SystemKeys.secrets + Array(name.utf8)
     }
@@ -87,8 +81,8 @@ package struct SecretListVerb: Verb {
             $0.range(request, session.retryPolicy, then: $1)
         }
         let names = answer.kvs.filter {
-            !$0.key.starts(with: SystemKeys.changeTexts) && $0.key != SystemKeys.webhookURL
-                && $0.key != SystemKeys.backupTarget
+            // Martlet's own secrets begin with a dot.
+            !$0.key.starts(with: prefix + ".".utf8)
         }.map {
             String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
         }

@@ -73,6 +73,9 @@ private struct SystemdAnalyzer {
             // systemd checks its own sections, and the lines keep their numbers.
             text = text.replacing("[Container]", with: "[X-Container]")
                 .replacing("[Quadlet]", with: "[X-Quadlet]")
+            // It refuses some characters of a path in a section's name.
+            text = text.split(separator: "\n", omittingEmptySubsequences: false)
+                .map { $0.hasPrefix("[X-File ") ? "[X-File]" : $0 }.joined(separator: "\n")
             text += "\n[Service]\nExecStart=/bin/true\n"
         }
         let folder = try Descriptor.makeTemporaryFolder()

@@ -34,9 +34,9 @@ final class LegacyRecordBridge {
 
     // MARK: Export
 
-    /// The formats have no health field, so only healthy instances are exported.
+    /// The formats have no health field, so only healthy instances are exported. They need a port.
     func export(_ instance: Instance) {
-        guard instance.condition == .healthy else { return withdraw(instance) }
+        guard instance.condition == .healthy, instance.port != 0 else { return withdraw(instance) }
         let path = format.path(of: instance)
         let value = format.value(of: instance)
         guard exported[path] != value else { return }

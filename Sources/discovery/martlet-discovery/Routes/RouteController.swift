@@ -85,9 +85,9 @@ final class RouteController {
     }
 
     private func backend(_ instance: Instance) -> Backend? {
-        guard let endpoint = feed.catalog.plan.endpoint(of: instance, from: machine) else {
-            return nil
-        }
+        guard instance.hasPort,
+            let endpoint = feed.catalog.plan.endpoint(of: instance, from: machine)
+        else { return nil }
         var backend = Backend(instance)
         (backend.address, backend.port) = (endpoint.address, endpoint.port)
         return backend

@@ -56,7 +56,7 @@ struct ContainerFiles {
             try write(text)
             return try SmallFile.remove("\(sources)/\(name)")
         }
-        let source = quadlet.source(hostPorts: hostPorts.ports, address: address)
+        let source = quadlet.source(hostPorts: hostPorts.ports, address: address, sources: sources)
         try write(try generator.service(from: source, for: unit))
         try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
     }
@@ -70,7 +70,8 @@ struct ContainerFiles {
         else { return false }
         var hostPorts: [String: UInt16] = [:]
         for setting in portSettings(of: name) { hostPorts[setting.section] = UInt16(setting.value) }
-        let source = quadlet.source(hostPorts: hostPorts, address: addresses.current(of: name))
+        let source = quadlet.source(
+            hostPorts: hostPorts, address: addresses.current(of: name), sources: sources)
         try SmallFile.replace(path, Array(try generator.service(from: source, for: unit).utf8))
         return true
     }

@@ -102,7 +102,7 @@ struct UnitInstaller {
             if shadows { refused.append(link.path) }
             if !shadows, try !link.create(in: units) { refused.append(link.path) }
         }
-        try writeCredentials(of: name, terms.secrets)
+        try writeCredentials(of: name, UnitSpec(text, of: UnitName(name)).secretMounts)
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
         }
@@ -121,9 +121,12 @@ struct UnitInstaller {
         }
     }
 
-    private func writeCredentials(of name: String, _ secrets: [String]) throws(SmallFile.Fault) {
+    private func writeCredentials(of name: String, _ secrets: [SecretMount]) throws(SmallFile.Fault)
+    {
         guard !secrets.isEmpty else { return try SmallFile.remove(dropIn(name)) }
-        let lines = secrets.map { "LoadCredential=\($0):\(runtimeDirectory)/secrets/\(name)/\($0)" }
+        let lines = secrets.map {
+            "LoadCredential=\($0.credential):\(path(of: $0.name, for: name))"
+        }
         try SmallFile.makeFolder("\(units)/\(name).d")
         try SmallFile.replace(
             dropIn(name), Array("[Service]\n\(lines.joined(separator: "\n"))\n".utf8))
@@ -171,12 +174,17 @@ struct UnitInstaller {
 
     // MARK: Secrets
 
+    /// `SmallFile` takes a name that ends in ".new" for the draft of another file.
+    private func path(of secret: String, for unit: String) -> String {
+        "\(runtimeDirectory)/secrets/\(unit)/\(secret)" + (secret.hasSuffix(".new") ? "+" : "")
+    }
+
     func hasSecret(_ secret: String, of unit: String) -> Bool {
-        FileStamp(of: "\(runtimeDirectory)/secrets/\(unit)/\(secret)") != nil
+        FileStamp(of: path(of: secret, for: unit)) != nil
     }
 
     func writeSecret(_ secret: String, of unit: String, _ value: [UInt8]) throws(SmallFile.Fault) {
         try SmallFile.makeFolder("\(runtimeDirectory)/secrets/\(unit)", mode: 0o700)
-        try SmallFile.replace("\(runtimeDirectory)/secrets/\(unit)/\(secret)", value, mode: 0o600)
+        try SmallFile.replace(path(of: secret, for: unit), value, mode: 0o600)
     }
 }

@@ -130,7 +130,7 @@ extension Instance {
     fileprivate var probeTarget: (ProbedService, Address?) {
         let failure = condition == .healthy ? "" : reason.isEmpty ? "not healthy" : reason
         let target = Address.host(address, port: UInt16(clamping: port))
-        let connects = failure.isEmpty && transport == .tcp && !target.isLoopback
+        let connects = failure.isEmpty && transport == .tcp && port != 0 && !target.isLoopback
         return (
             ProbedService(service: service, unit: unit, failure: failure), connects ? target : nil
         )

@@ -1,0 +1,82 @@
+import Base
+import CLinux
+import Compat
+import Containers
+import Daemon
+import EventLoop
+
+/// Runs a container's own health check for `Check=container`, and keeps a file in existence while the
+/// container is healthy. Discovery and the scheduler look for that file.
+///
+/// It calls the runtime and not `podman healthcheck run`, which costs far more and would count the
+/// frequent failures of a starting container towards `HealthOnFailure=`.
+final class HealthRunner {
+    private let loop = Loop()
+    private let container: RunningContainer
+    private let readyFile: String
+    private let began = Loop.clock
+    private var timer: Timer?
+    private var health: ContainerHealth?
+    /// The failure that was last logged.
+    private var reported: String?
+
+    init(container name: String, readyFile: String) throws(Failure) {
+        container = try RunningContainer(name)
+        self.readyFile = readyFile
+        health = ContainerHealth(container.config?["Healthcheck"])
+    }
+
+    func run() throws(Failure) {
+        try ThisProcess.files("create '\(ContainerPaths.readiness)'") {
+            try SmallFile.makeFolder(ContainerPaths.readiness)
+        }
+        guard health != nil else {
+            ThisProcess.printError(
+                "the container has neither HealthCmd= nor a HEALTHCHECK, and is healthy while it runs"
+            )
+            return publish(isHealthy: true)
+        }
+        timer = Timer(on: loop) { [self] _ in check() }
+        timer?.start(after: .milliseconds(0))
+        martlet_give_back()
+        loop.run()
+    }
+
+    private func check() {
+        guard container.isRunning, let health else {
+            publish(isHealthy: false)
+            return loop.stop()
+        }
+        let start = Loop.clock
+        let folder = container.config?["WorkingDir"]?.text.flatMap { $0.isEmpty ? nil : $0 } ?? "/"
+        let words =
+            [ContainerPaths.runtime, "exec", "--cwd=\(folder)", container.id] + health.command
+        Subprocess.probe(words, timeout: health.timeout, on: loop) { [self] failure in
+            record(failure, took: Loop.clock.since(start))
+        }
+    }
+
+    private func record(_ failure: String?, took: Instant.Span) {
+        let age = Loop.clock.since(began)
+        guard let pause = health?.record(success: failure == nil, took: took, age: age) else {
+            return
+        }
+        publish(isHealthy: health?.isHealthy == true)
+        if (failure == nil) != (reported == nil) {
+            ThisProcess.printError(
+                failure.map { "the health check does not pass: \($0)" } ?? "the health check passes"
+            )
+        }
+        reported = failure
+        timer?.start(after: pause)
+    }
+
+    private func publish(isHealthy: Bool) {
+        guard isHealthy != (FileStamp(of: readyFile) != nil) else { return }
+        if isHealthy {
+            ThisProcess.write(line: container.id, toFile: readyFile)
+        } else {
+            try? SmallFile.remove(readyFile)
+        }
+    }
+}
