@@ -71,13 +71,15 @@ runs_current_binary() {
 
 port_answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# Reports a port conflict here, so that the user need not find it in the member's log.
+# require_free_port WHAT PORT: reports a conflict here, so that the user need not find it in a log.
+require_free_port() {
+    ! port_answers "$2" || fail "cannot listen for $1: port $2 on 127.0.0.1 is in" \
+        "use by another program. Stop it ('ss -ltnp sport = :$2' shows it) or set MARTLET_PORT."
+}
+
 require_free_ports() {
-    local i=$1 port
-    for port in "$(client_port "$i" "$2")" "$(peer_port "$i" "$2")"; do
-        ! port_answers "$port" || fail "cannot start member 'm$i': port $port on 127.0.0.1 is in" \
-            "use by another program. Stop it ('ss -ltnp sport = :$port' shows it) or set MARTLET_PORT."
-    done
+    require_free_port "member 'm$1'" "$(client_port "$1" "$2")"
+    require_free_port "member 'm$1'" "$(peer_port "$1" "$2")"
 }
 
 # Starts member $2 under a supervisor that outlives this script.

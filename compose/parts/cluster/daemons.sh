@@ -55,7 +55,7 @@ install_podman() {
 }
 
 # Root's units run on a node of the rig. Those of other users run in their own systemd, if they have one;
-# so do root's with MARTLET_UP=host, or if they already did.
+# so do root's with MARTLET_UP=host, or if they already did. A node of the image runs its own scheduler.
 start_scheduler() {
     local store=(--store "$(client_addresses "$2")") why code=0
     if [[ $3 == unit ]] && ! has_node "$1" && [[ $EUID != 0 || ${MARTLET_UP:-} == host || -d $1/scheduler/units ]]; then
@@ -69,9 +69,9 @@ start_scheduler() {
     elif ((EUID != 0)); then
         why="you have no systemd user manager, and starting a node needs root. Run 'sudo ./compose/up'."
     else
-        (start_node "$1") || code=$?
+        (start_node "$1" "$2") || code=$?
         if ((code == 0)); then
-            start_daemon "$1" scheduler process "${store[@]}" --machine n1
+            has_image_node "$1" || start_daemon "$1" scheduler process "${store[@]}" --machine n1
             say "units run on the node n1; to list them, run '$(rig_of "$1") exec n1 systemctl'"
             return
         fi
