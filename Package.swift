@@ -214,6 +214,12 @@ let package = Package(
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
                 "UnitFiles", "Wire", "Base",
             ]),
+        library(
+            "cluster/Projects",
+            [
+                "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library("cluster/Tunnels", ["Client", "RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library(
@@ -306,7 +312,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
-                "Diagnostics", "Tunnels",
+                "Diagnostics", "Tunnels", "Projects",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -527,6 +533,12 @@ let package = Package(
             "PlansTests",
             ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("ProblemsTests", ["Problems", "ClusterModel", "Prometheus", "Wire", "Base"]),
+        tests(
+            "ProjectsTests",
+            [
+                "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
+                "Base",
+            ]),
         tests("TunnelsTests", ["Tunnels", "Client", "EventLoop", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),

@@ -55,6 +55,11 @@ package struct StoreRecords {
             view.apply(record)
             if case .unit(_, let desired?) = record { redactor.learn(unitFile: desired.text) }
             if case .assignment(_, _, let work?) = record { redactor.learn(unitFile: work.text) }
+            if case .projectUnit(_, let texts?) = record {
+                for state in [texts.wanted, texts.before] {
+                    redactor.learn(unitFile: state?.text ?? "")
+                }
+            }
             if case .rollingUpdate(_, let update?) = record {
                 redactor.learn(unitFile: update.before)
             }

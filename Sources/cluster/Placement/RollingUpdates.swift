@@ -88,6 +88,12 @@ extension Controller {
         }
         let good = lastGoodText(
             of: id, before: desired.edition, running: previous.good, replaced: old)
+        // A file whose update has stopped gets another try if it comes back after another file.
+        if let old, old.hash != desired.edition.hash, rolloutStatuses[id]?.phase == .stopped,
+            rolloutStatuses[id]?.hash == desired.edition.hash
+        {
+            rolloutStatuses[id] = nil
+        }
         begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
     }
 

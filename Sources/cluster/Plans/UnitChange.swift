@@ -7,6 +7,8 @@ package import Wire
 package struct StoredUnitSpec {
     package var spec: UnitWish
     package var revision: Int64
+
+    package init(spec: UnitWish, revision: Int64) { (self.spec, self.revision) = (spec, revision) }
 }
 
 extension StoredUnitSpec {

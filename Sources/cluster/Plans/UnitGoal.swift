@@ -70,6 +70,10 @@ package struct UnitGoal {
         }
     }
 
+    package func isReached(in view: ClusterView) -> Bool {
+        if case .reached = progress(in: view) { true } else { false }
+    }
+
     // MARK: systemd's jobs
 
     /// Whether systemd is stopping or starting one of the goal's units, or may have queued its job

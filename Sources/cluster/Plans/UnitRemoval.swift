@@ -1,7 +1,7 @@
 package import ClusterModel
 package import Records
 package import UnitFiles
-internal import Wire
+package import Wire
 
 /// The writes that destroy a unit or template.
 package struct UnitRemoval {
@@ -29,9 +29,14 @@ package struct UnitRemoval {
     /// Deletes the pinned digests, so that a unit of the same name gets the present image of its tag.
     package var digestDeletion: GuardedWrite? {
         guard let text = change.old?.spec.text, text.contains("Image") else { return nil }
-        let prefix = SystemKeys.key(UnitImage.pinPrefix(of: change.name))
+        let deletion = UnitRemoval.deletionOfDigests(of: change.name)
+        return GuardedWrite(key: deletion.key, operation: deletion)
+    }
+
+    package static func deletionOfDigests(of name: UnitName) -> Operation {
+        let prefix = SystemKeys.key(UnitImage.pinPrefix(of: name))
         let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        return GuardedWrite(key: prefix, operation: Operation(operation: .deleteRange(request)))
+        return Operation(operation: .deleteRange(request))
     }
 }
 

@@ -73,7 +73,8 @@ package struct TimelineRecorder: Sendable {
         case .update(let name, let record): (.update, name, nil, update(record))
         case .rollout(_, let record): (.update, "", nil, rollout(record))
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
-        case .pushedImages, .imagePin, .project, .projectUnit, .ingress: nil
+        case .project(let name, let record): (.unit, "", nil, project(name, record))
+        case .pushedImages, .imagePin, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
             .webhookStatus, .backups, .caRotation, .networkStatus, .networkPlan:
             nil
@@ -90,6 +91,17 @@ package struct TimelineRecorder: Sendable {
         let usual = isNew ? nil : "takes units again"
         let text = mark.draining ? "is being drained" : mark.cordoned ? "is cordoned" : usual
         return [Fact(text, identity: "\(mark.draining)\(mark.cordoned)")]
+    }
+
+    private static func project(_ name: String, _ record: ProjectRecord?) -> [Fact] {
+        guard let record else { return [] }
+        let isBack = record.phase == .rollingBack
+        let text =
+            isBack
+            ? "project '\(name)' is being rolled back: \(record.cause)"
+            : record.phase == .deployed && !record.services.isEmpty
+                ? "project '\(name)' is deployed at version \(record.version)" : nil
+        return [Fact(text, identity: "\(record.id) \(record.phase)", isWarning: isBack)]
     }
 
     private static func version(_ text: String) -> String {

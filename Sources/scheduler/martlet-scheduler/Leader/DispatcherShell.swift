@@ -19,6 +19,7 @@ final class DispatcherShell {
     private let bans: BanPublisher
     private let rollouts: RolloutDriver
     private let network: NetworkPlanWriter
+    private let projects: ProjectDriver
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -31,7 +32,9 @@ final class DispatcherShell {
         timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
         mirror = ClusterMirror(client, RecordKind.allCases)
         network = NetworkPlanWriter(client, mirror, log) { [runner] in runner.core.isLeading }
-        mirror.onNotice = { [timeline, weak network] in
+        projects = ProjectDriver(client, mirror, log) { [runner] in runner.core.leadership }
+        mirror.onNotice = { [timeline, weak network, weak projects] in
+            projects?.wake()
             timeline.handle($0)
             network?.handle($0)
         }
@@ -80,6 +83,7 @@ final class DispatcherShell {
         bans.close()
         network.close()
         rollouts.close()
+        projects.close()
         onStopped = then
         runner.send(.stop)
     }

@@ -7,8 +7,6 @@ import EventLoop
 import Placement
 import Records
 import RolloutEngine
-import UnitFiles
-import UserOperations
 import Wire
 
 /// Runs `RolloutController` while this scheduler leads, and performs its writes, one at a time.
@@ -34,8 +32,6 @@ final class RolloutDriver {
     private static let idleFactor: UInt64 = 10
     private static let idleInterval = Instant.Span.seconds(1)
     private static let callTimeout = Instant.Span.seconds(10)
-    private static let logTimeout = Instant.Span.seconds(3)
-    private static let (logLines, logLineLength) = (20, 300)
 
     init(
         _ client: Client, _ mirror: ClusterMirror, machine: String, _ log: Log,
@@ -150,23 +146,7 @@ final class RolloutDriver {
         of suspect: RolloutSuspect?, in cluster: ClusterView, then: @escaping ([String]?) -> Void
     ) {
         guard let suspect else { return then(nil) }
-        guard let unit = UnitName(exactly: suspect.unit) else { return then([]) }
-        var text: [UInt8] = []
-        let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
-        let reader = JournalReader(caller, unit, CallTicket(lines: UInt32(RolloutDriver.logLines)))
-        { text += $0 }
-        reader.connect(at: cluster, on: suspect.machine)
-        let deadline = client.loop.now + RolloutDriver.logTimeout
-        let poll = Timer(on: client.loop) { [loop = client.loop] timer in
-            guard reader.isDone || loop.now >= deadline else { return }
-            timer.close()
-            reader.close()
-            then(
-                text.split(separator: 0x0A).suffix(RolloutDriver.logLines).map {
-                    String(decoding: $0.prefix(RolloutDriver.logLineLength), as: UTF8.self)
-                })
-        }
-        poll.start(every: RolloutDriver.interval)
+        LogTail.read(suspect.unit, on: suspect.machine, client, in: cluster, then: then)
     }
 
     // MARK: Locks and requests

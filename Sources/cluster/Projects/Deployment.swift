@@ -1,0 +1,284 @@
+internal import Base
+internal import ClusterModel
+internal import Plans
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// One evaluation of a project that is being deployed, rolled back or removed.
+struct Deployment {
+    /// By unit, for the services that are judged.
+    typealias Timers = [String: ServiceTimer]
+
+    private(set) var timers: Timers
+    private(set) var operations: [Operation] = []
+    /// The next record; nil if it is deleted.
+    var result: ProjectRecord? { isDeleted ? nil : record }
+
+    private var record: ProjectRecord
+    private var isDeleted = false
+    private let keys: ProjectKeys
+    private let view: ClusterView
+    private let judge: ServiceJudge
+    private let now: Instant
+
+    init(
+        _ keys: ProjectKeys, _ record: ProjectRecord, _ view: ClusterView, _ judge: ServiceJudge,
+        _ timers: Timers, at now: Instant
+    ) {
+        (self.keys, self.record, self.view, self.judge) = (keys, record, view, judge)
+        (self.timers, self.now) = (timers, now)
+        self.record.services.removeAll { keys.unit(of: $0) == nil }
+    }
+
+    mutating func advance() {
+        observe()
+        switch record.phase {
+        case .deploying: deploy()
+        case .rollingBack: rollBack()
+        case .removing: remove()
+        case .deployed, .rolledBack, .unrecognized: break
+        }
+    }
+
+    private var judged: [ProjectService] { record.services.filter { timers[$0.unit] != nil } }
+
+    private mutating func observe() {
+        for service in record.services {
+            guard let status = judge.status(of: service, in: record),
+                let name = keys.unit(of: service)
+            else { continue }
+            var timer = timers[service.unit] ?? timer(for: service, name, status)
+            timer.observe(status, at: now)
+            timers[service.unit] = timer
+        }
+        let isAnyComing = timers.values.contains {
+            [.pulling, .starting].contains($0.status.state) && $0.failingSince == nil
+        }
+        let isChanging = judged.contains {
+            $0.change != .keep && timers[$0.unit]?.status.isReady == false
+        }
+        for service in judged {
+            if isAnyComing { timers[service.unit]?.excuseFailure(at: now) }
+            // The change may be what repairs it.
+            if isChanging, service.change == .keep, service.wasFailing {
+                timers[service.unit]?.restart(at: now)
+            }
+        }
+    }
+
+    /// A first start may take long and interrupts nothing, so only an update is cut short.
+    private func timer(for service: ProjectService, _ name: UnitName, _ status: ServiceStatus)
+        -> ServiceTimer
+    {
+        let file = UnitFile(view.desiredText(of: service, in: record))
+        let policy = UnitSpec(file, of: name).update
+        let isUpdate =
+            record.phase == .deploying && service.change == .update && !service.wasFailing
+        return ServiceTimer(
+            policy, checkLimit: isUpdate ? ServiceTimer.checkLimit(file, policy) : nil, status,
+            at: now)
+    }
+
+    // MARK: Deploying
+
+    private mutating func deploy() {
+        var excused: [String] = []
+        for service in judged {
+            guard let failure = failure(of: service) else { continue }
+            guard isExcused(service) else { return fail(service, failure) }
+            excused.append(failure)
+        }
+        for index in record.services.indices { applyIfDue(index) }
+        let open = record.services.filter { service in
+            guard ![.remove, .ignore].contains(service.change) else { return false }
+            guard let timer = timers[service.unit] else { return true }
+            // An unchanged service has had its time to show a failure.
+            let isDone = service.change == .keep ? timer.status.isReady : timer.isSteady(at: now)
+            return !isDone && failure(of: service) == nil
+        }
+        guard open.isEmpty else { return }
+        for index in record.services.indices
+        where record.services[index].change == .remove && record.services[index].step == .notApplied
+        {
+            write(nil, at: index, as: .applied)
+        }
+        finish(.deployed, unhealthy: excused) { $0.change == .remove }
+    }
+
+    private func failure(of service: ProjectService) -> String? {
+        let hasCompany = record.services.contains {
+            $0.unit != service.unit && $0.step != .notApplied
+        }
+        let isOld = service.change == .keep && service.wasFailing
+        let grace =
+            isOld
+            ? Limits.recovery
+            : hasCompany || service.change == .keep ? Limits.failureAmongOthers : Limits.failure
+        return timers[service.unit]?.failure(
+            grace: grace, limit: isOld ? Limits.recovery : nil, at: now
+        ).map { "service '\(service.name)': \($0)" }
+    }
+
+    /// A rollback does not help a service that was failing before, unless another waits for it.
+    private func isExcused(_ service: ProjectService) -> Bool {
+        service.change == .keep && service.wasFailing
+            && !record.services.contains { other in
+                [.add, .update].contains(other.change) && other.step == .notApplied
+                    && other.dependencies.contains { $0.service == service.name }
+            }
+    }
+
+    private mutating func applyIfDue(_ index: Int) {
+        let service = record.services[index]
+        guard [.add, .update].contains(service.change), service.step == .notApplied,
+            service.dependencies.allSatisfy(isMet)
+        else { return }
+        for (index, old) in record.services.enumerated()
+        where service.replaces.contains(old.unit) && old.step == .notApplied {
+            write(nil, at: index, as: .applied)
+        }
+        guard service.replaces.allSatisfy({ judge.isGone($0, isStrict: true) }) else {
+            return waitForReplaced(by: service)
+        }
+        timers[service.unit + Deployment.replacing] = nil
+        write(view.projectUnits[service.unit]?.wanted, at: index, as: .applied)
+    }
+
+    private static let replacing = "/replacing"
+
+    private mutating func waitForReplaced(by service: ProjectService) {
+        let detail = "'\(service.replaces.joined(separator: "', '"))' has not stopped"
+        let status = ServiceStatus(state: .started, detail: detail)
+        let key = service.unit + Deployment.replacing
+        let timer = timers[key] ?? ServiceTimer(UpdatePolicy(), status, at: now)
+        timers[key] = timer
+        guard let failure = timer.failure(grace: Limits.failure, at: now) else { return }
+        fail(service, "service '\(service.name)': \(failure)")
+    }
+
+    private func isMet(_ dependency: ServiceDependency) -> Bool {
+        record.services.allSatisfy { service in
+            guard service.name == dependency.service, ![.remove, .ignore].contains(service.change)
+            else { return true }
+            guard let timer = timers[service.unit] else { return false }
+            switch dependency.condition {
+            case .serviceStarted: return timer.hasStarted(at: now)
+            case .serviceCompleted: return timer.status.state == .completed
+            case .serviceHealthy, .unrecognized: return timer.status.isReady
+            }
+        }
+    }
+
+    /// The units are restored in the next step, after the log of the failed one has been read.
+    private mutating func fail(_ service: ProjectService, _ cause: String) {
+        let status = timers[service.unit]?.status
+        (record.phase, record.cause) = (.rollingBack, cause)
+        (record.failedUnit, record.failedMachine) = (status?.unit ?? "", status?.machine ?? "")
+    }
+
+    // MARK: Rolling back
+
+    private mutating func rollBack() {
+        for (index, service) in record.services.enumerated()
+        where [.add, .update, .remove].contains(service.change) && service.step != .restored {
+            guard successorsHaveLeft(service) else { continue }
+            write(view.projectUnits[service.unit]?.before, at: index, as: .restored)
+        }
+        guard operations.isEmpty else { return }
+        var unhealthy: [String] = []
+        for service in record.services where service.change != .ignore {
+            guard service.change == .keep || service.step == .restored else { return }
+            guard let timer = timers[service.unit] else {
+                guard judge.isGone(service.unit, isStrict: false) else { return }
+                continue
+            }
+            guard !timer.status.isReady else { continue }
+            let failure = timer.failure(grace: Limits.failureAmongOthers, at: now)
+            guard let cause = failure ?? (service.wasFailing ? timer.status.detail : nil) else {
+                return
+            }
+            unhealthy.append("service '\(service.name)': \(cause.isEmpty ? "not healthy" : cause)")
+        }
+        finish(.rolledBack, unhealthy: unhealthy) { [view] in
+            [.add, .remove].contains($0.change) && view.projectUnits[$0.unit]?.before == nil
+        }
+    }
+
+    /// Whether the units that have taken over the service's volumes or ports have given them back.
+    private func successorsHaveLeft(_ service: ProjectService) -> Bool {
+        record.services.filter { $0.replaces.contains(service.unit) }.allSatisfy { successor in
+            guard successor.step == .restored else { return false }
+            guard successor.change != .add else {
+                return judge.isGone(successor.unit, isStrict: true)
+            }
+            let before = view.projectUnits[successor.unit]?.before?.applied(to: nil).hash
+            return view.units.filter { view.owner(of: $0) == successor.unit }
+                .flatMap(view.currentLocations)
+                .allSatisfy { $0.report?.active != "active" || $0.report?.hash == before }
+        }
+    }
+
+    // MARK: Removing
+
+    /// A service stops after those that depend on it.
+    private mutating func remove() {
+        let running = record.services.filter {
+            $0.step == .notApplied || !judge.isGone($0.unit, isStrict: false)
+        }
+        let needed = Set(running.flatMap(\.dependencies).map(\.service))
+        // Dependencies from different versions of the file may form a cycle.
+        let isStuck = running.allSatisfy { $0.step == .notApplied && needed.contains($0.name) }
+        for (index, service) in record.services.enumerated()
+        where service.step == .notApplied && (isStuck || !needed.contains(service.name)) {
+            write(nil, at: index, as: .applied)
+        }
+        guard running.isEmpty else { return }
+        operations += record.secrets.map { .delete(keys.secret($0)) }
+        record.secrets = []
+        finish(.deployed, unhealthy: []) { _ in true }
+        isDeleted = record.volumes.isEmpty
+    }
+
+    // MARK: Writing
+
+    /// Nil destroys the unit.
+    private mutating func write(_ state: ProjectUnitState?, at index: Int, as step: ServiceStep) {
+        guard let name = keys.unit(of: record.services[index]) else { return }
+        record.services[index].step = step
+        record.services[index].earlierUpdate = view.rollingUpdates[name.description]?.since ?? 0
+        let key = SystemKeys.units + Array(name.description.utf8)
+        guard let state else {
+            operations += [.delete(key), UnitRemoval.deletionOfDigests(of: name)]
+            return
+        }
+        operations.append(
+            .put(key, state.applied(to: view.desiredStates[name.description]).encoded))
+    }
+
+    private mutating func finish(
+        _ phase: ProjectPhase, unhealthy: [String], dropping isGone: (ProjectService) -> Bool
+    ) {
+        (record.phase, record.unhealthy) = (phase, unhealthy.joined(separator: "; "))
+        record.services = record.services.filter { !isGone($0) }.map {
+            ProjectService(name: $0.name, unit: $0.unit, dependencies: $0.dependencies)
+        }
+        operations.append(keys.deletionOfTexts)
+    }
+}
+
+extension ClusterView {
+    /// What the deployment has written for the service in its present phase, if anything.
+    func expectedState(of service: ProjectService, in record: ProjectRecord) -> ProjectUnitState? {
+        let texts = projectUnits[service.unit]
+        switch (record.phase, service.step) {
+        case (.deploying, .applied): return texts?.wanted
+        case (.rollingBack, .restored): return texts?.before
+        default: return nil
+        }
+    }
+
+    fileprivate func desiredText(of service: ProjectService, in record: ProjectRecord) -> String {
+        expectedState(of: service, in: record)?.text ?? desiredStates[service.unit]?.text ?? ""
+    }
+}

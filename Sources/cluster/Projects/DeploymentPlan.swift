@@ -1,0 +1,283 @@
+package import Base
+package import ClusterModel
+package import Plans
+package import Records
+package import UnitFiles
+package import Wire
+
+/// The changes that bring a project to its request, and the writes that have the leader make them.
+package struct DeploymentPlan {
+    package struct Entry {
+        package fileprivate(set) var service: ProjectService
+        package let name: UnitName
+        /// What is stored now, what the deployment writes, and what a rollback writes.
+        package let stored: ProjectUnitState?
+        package fileprivate(set) var wanted: ProjectUnitState?
+        let before: ProjectUnitState?
+
+        /// For an update, the settings that differ, such as "Image". Their values may be secret.
+        package var changes: [String] {
+            guard let stored, let wanted, action == "update" || action == "scale" else { return [] }
+            let counts = [stored, wanted].map {
+                $0.applied(to: nil).instanceCount(UnitSpec($0.text, of: name)) ?? 1
+            }
+            let (old, new) = (Entry.settings(stored.text), Entry.settings(wanted.text))
+            return Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
+                + (counts[0] == counts[1] ? [] : ["replicas \(counts[0]) to \(counts[1])"])
+        }
+
+        private static func settings(_ text: String) -> [String: [String]] {
+            Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }) {
+                $0.section.hasPrefix("X-File") ? "File" : $0.key
+            }.mapValues { $0.map { "\($0.section) \($0.value)" } }
+        }
+
+        /// Such as "update"; nil if the unit stays as it is.
+        package var action: String? {
+            guard service.change != .ignore, wanted != stored else { return nil }
+            guard let wanted else { return "remove" }
+            guard let stored else { return "add" }
+            if wanted.text != stored.text { return "update" }
+            if wanted.isSame(as: stored) { return "restart" }
+            let spec = UnitSpec(stored.text, of: name)
+            let wasStopped = stored.target != UnitTarget.launched.rawValue
+            return wasStopped && wanted.count == stored.count && spec.count != 0 ? "start" : "scale"
+        }
+    }
+
+    package private(set) var entries: [Entry] = []
+    /// The record to follow. Without writes, it is the stored one.
+    package private(set) var record: ProjectRecord
+    /// One transaction. It is empty if there is nothing to do, or the same is being deployed already.
+    package private(set) var writes: [GuardedWrite] = []
+    /// The services that the file no longer has, and that keep running.
+    package private(set) var orphans: [String] = []
+
+    private let keys: ProjectKeys
+    private let previous: ProjectRecord
+    private let view: ClusterView
+
+    /// `id` is random, and `now` counts from 1970.
+    package init(_ request: DeploymentRequest, _ view: ClusterView, id: UInt64, at now: Instant)
+        throws(PlanRefusal)
+    {
+        keys = ProjectKeys(project: request.project)
+        previous = view.projects[request.project] ?? ProjectRecord(phase: .deployed)
+        (self.view, record) = (view, previous)
+        try checkCluster()
+        let judge = ServiceJudge(view)
+        entries = request.services.map { entry(for: $0, judge) }
+        restartDependents(request)
+        addOthers(request, judge)
+        try findReplaced()
+        for index in entries.indices { entries[index].classify() }
+        guard !isSettled(judge) else { return }
+        record = ProjectRecord(
+            version: previous.version + 1, phase: .deploying, services: entries.map(\.service),
+            since: now.nanoseconds, secrets: previous.secrets, id: id,
+            volumes: request.volumes(after: previous.volumes))
+        try write(request.secrets)
+    }
+
+    /// For the checks that any change of units must pass.
+    package var unitChanges: [UnitChange] {
+        entries.filter { $0.action != nil }.map { entry in
+            let stored = view.desiredStates[entry.service.unit]
+            return UnitChange(
+                name: entry.name, old: stored.map { StoredUnitSpec(spec: $0, revision: 0) },
+                new: entry.wanted?.applied(to: stored))
+        }
+    }
+
+    private func checkCluster() throws(PlanRefusal) {
+        guard previous.phase != .removing else {
+            throw .failed(
+                "project '\(keys.project)' is being removed. Wait for 'martlet compose down'")
+        }
+        guard !view.machines.isEmpty else {
+            throw .failed("no machine is online. Try 'martlet machine list'")
+        }
+        try view.requireProjectSupport()
+    }
+
+    // MARK: The services
+
+    /// What the unit was when the last deployment ended.
+    private func baseline(of unit: String) -> ProjectUnitState? {
+        guard previous.isActive, let texts = view.projectUnits[unit] else {
+            return view.state(ofUnit: unit)
+        }
+        return texts.before
+    }
+
+    private func entry(
+        _ service: ProjectService, _ name: UnitName, wanted: ProjectUnitState?,
+        _ judge: ServiceJudge
+    ) -> Entry {
+        var service = ProjectService(
+            name: service.name, unit: service.unit, dependencies: service.dependencies)
+        let earlier = previous.isActive ? previous.services.first { $0.unit == service.unit } : nil
+        service.wasFailing = earlier?.wasFailing ?? !judge.status(of: service).isReady
+        return Entry(
+            service: service, name: name, stored: view.state(ofUnit: service.unit), wanted: wanted,
+            before: baseline(of: service.unit))
+    }
+
+    private func entry(for request: DeploymentRequest.Service, _ judge: ServiceJudge) -> Entry {
+        let service = ProjectService(
+            name: request.name, unit: request.unit.description, dependencies: request.dependencies)
+        let stored = view.state(ofUnit: service.unit)
+        let spec = UnitSpec(request.text, of: request.unit)
+        let runs = !request.unit.isTemplate || spec.count ?? 0 > 0
+        var wanted = ProjectUnitState(
+            text: request.text, target: (runs ? UnitTarget.launched : .inactive).rawValue,
+            restarts: stored?.restarts ?? 0)
+        // Another number of instances alone does not restart those that run.
+        if let stored, stored.text != wanted.text,
+            DeploymentPlan.withoutCount(stored.text) == DeploymentPlan.withoutCount(wanted.text),
+            runs
+        {
+            (wanted.text, wanted.count) = (stored.text, UInt32(spec.count ?? 0))
+        }
+        if wanted == stored, spec.schedule == nil, view.jobState(of: service.unit) == .failed {
+            wanted.restarts += 1
+        }
+        return entry(service, request.unit, wanted: wanted, judge)
+    }
+
+    private static func withoutCount(_ text: String) -> [Substring] {
+        text.split(separator: "\n").filter { !$0.hasPrefix("Count=") }
+    }
+
+    private mutating func restartDependents(_ request: DeploymentRequest) {
+        let updated = Set(entries.filter { $0.action == "update" }.map(\.service.name))
+        for (index, service) in request.services.enumerated()
+        where entries[index].action == nil && service.restartsWith.contains(where: updated.contains)
+        {
+            entries[index].wanted?.restarts += 1
+        }
+    }
+
+    /// The project's units that the request does not name are removed, or stay as they were.
+    private mutating func addOthers(_ request: DeploymentRequest, _ judge: ServiceJudge) {
+        let (units, names) = (Set(entries.map(\.name)), Set(request.services.map(\.name)))
+        for service in previous.services {
+            guard let name = keys.unit(of: service), !units.contains(name) else { continue }
+            let isOrphan =
+                !names.contains(service.name) && !request.unselected.contains(service.name)
+            let isRemoved = names.contains(service.name) || isOrphan && request.removesOrphans
+            var entry = entry(
+                service, name, wanted: isRemoved ? nil : baseline(of: service.unit), judge)
+            guard entry.stored != nil || entry.before != nil else { continue }
+            if entry.wanted == entry.stored, entry.wanted == entry.before {
+                entry.service.change = .ignore
+            }
+            if isOrphan, entry.wanted != nil { orphans.append(service.name) }
+            entries.append(entry)
+        }
+    }
+
+    private mutating func findReplaced() throws(PlanRefusal) {
+        for old in entries where old.wanted == nil || orphans.contains(old.service.name) {
+            let theirs = UnitSpec((old.stored ?? old.before)?.text ?? "", of: old.name)
+            let ports = Set(theirs.ports).subtracting(theirs.optionalPorts)
+            for (index, new) in entries.enumerated() where new.name != old.name && new.action != nil
+            {
+                guard let wanted = new.wanted else { continue }
+                let ours = UnitSpec(wanted.text, of: new.name)
+                let shared = ours.volumes.first(where: theirs.volumes.contains)
+                if old.wanted == nil, shared != nil || !ports.isDisjoint(with: ours.ports) {
+                    entries[index].service.replaces.append(old.service.unit)
+                } else if let shared, new.stored == nil {
+                    throw .failed(
+                        "the new service '\(new.service.name)' has the \(shared) of "
+                            + "'\(old.service.name)', which is no longer in the file but still runs. "
+                            + "Replace that with --remove-orphans")
+                }
+            }
+        }
+    }
+
+    /// Whether the request is met already, or is being deployed.
+    private func isSettled(_ judge: ServiceJudge) -> Bool {
+        let outline = { (services: [ProjectService]) in
+            services.map { [$0.name, $0.unit] + $0.dependencies.map(\.service) }
+        }
+        guard outline(previous.services) == outline(entries.map(\.service)) else { return false }
+        guard previous.phase != .deploying else {
+            return entries.allSatisfy { entry in
+                let planned = view.projectUnits[entry.service.unit].map(\.wanted) ?? entry.stored
+                return entry.wanted?.isSame(as: planned) ?? (planned == nil)
+            }
+        }
+        return previous.phase == .deployed
+            && entries.allSatisfy {
+                $0.service.change == .ignore
+                    || $0.action == nil && judge.status(of: $0.service).isReady
+            }
+    }
+
+    // MARK: The writes
+
+    private mutating func write(_ secrets: ProjectSecrets) throws(PlanRefusal) {
+        let changed = entries.filter { [.add, .update, .remove].contains($0.service.change) }
+        let stale = view.projectUnits.keys.sorted().compactMap(UnitName.init(exactly:))
+            .filter { name in
+                name.namespace == keys.project[...] && !changed.contains { $0.name == name }
+            }
+            .map(keys.texts)
+        writes = secrets.writes(keys, used: usedSecrets, owned: &record.secrets)
+        writes += stale.map { GuardedWrite(key: $0, operation: .delete($0)) }
+        writes += changed.map {
+            let (key, texts) = (
+                keys.texts(of: $0.name), ProjectUnit(wanted: $0.wanted, before: $0.before)
+            )
+            return GuardedWrite(key: key, operation: .put(key, texts.encoded))
+        }
+        writes.append(view.write(record, keys))
+        guard GuardedWrite.transactions(writes).count == 1 else {
+            throw .failed(
+                "the changed services, their previous versions and the new secrets are larger than "
+                    + "1.4 MB together. Deploy a few at a time with 'martlet compose up SERVICE'")
+        }
+    }
+
+    /// Those of the namespace's units, of this deployment, and of its rollback.
+    private var usedSecrets: Set<String> {
+        let stored = view.desiredStates.compactMap { unit, spec in
+            UnitName(exactly: unit).flatMap {
+                $0.namespace == keys.project[...] ? ($0, spec.text) : nil
+            }
+        }
+        let planned = entries.flatMap { entry in
+            [entry.wanted, entry.before].compactMap { $0.map { (entry.name, $0.text) } }
+        }
+        return Set((stored + planned).flatMap { UnitSpec($1, of: $0).secrets })
+    }
+}
+
+extension DeploymentPlan.Entry {
+    fileprivate mutating func classify() {
+        guard service.change != .ignore else { return }
+        service.change =
+            wanted == nil
+            ? .remove
+            : before == nil ? .add : wanted == stored && wanted == before ? .keep : .update
+    }
+}
+
+extension ClusterView {
+    /// Replaces the project's record if it has not changed since it was read. Nil deletes it.
+    func write(_ record: ProjectRecord?, _ keys: ProjectKeys) -> GuardedWrite {
+        GuardedWrite(
+            key: keys.record, revision: projectRevisions[keys.project] ?? 0,
+            operation: record.map { .put(keys.record, $0.encoded) } ?? .delete(keys.record))
+    }
+
+    func requireProjectSupport() throws(PlanRefusal) {
+        guard let old = machines.filter({ !$0.value.runsProjects }).keys.min() else { return }
+        throw .failed(
+            "machine '\(old)' runs an earlier release, which has no Compose projects. Update it first"
+        )
+    }
+}

@@ -1,0 +1,93 @@
+package import ClusterModel
+package import Wire
+
+/// What a client that follows a deployment shows, and how it ends.
+package struct DeploymentProgress: Equatable {
+    package enum Outcome: Equatable {
+        case succeeded
+        /// With the last log lines of the service that has failed.
+        case failed(String, log: [String])
+    }
+
+    package struct Line: Equatable {
+        package let service: String
+        /// One word, such as "waiting" or "healthy".
+        package let state: String
+        package let detail: String
+
+        package var isDone: Bool { ["healthy", "completed", "removed"].contains(state) }
+        package var text: String { "\(service): \(state)" + (detail.isEmpty ? "" : " (\(detail))") }
+    }
+
+    /// The services that the deployment changes, and the others while they are not healthy.
+    package private(set) var lines: [Line] = []
+    /// Why the project is being rolled back; nil if it is not.
+    package private(set) var rollback: String?
+    /// Nil while it goes on.
+    package private(set) var outcome: Outcome?
+
+    /// `begun` is the record that the client has written or found.
+    package init(of project: String, _ begun: ProjectRecord, _ view: ClusterView) {
+        guard let record = view.projects[project], record.id == begun.id else {
+            let isRemoved = view.projects[project].map { $0.phase == .removing } ?? true
+            let cause = isRemoved ? "removed" : "deployed again"
+            outcome =
+                begun.phase == .removing
+                ? .succeeded
+                : .failed("project '\(project)' was \(cause) by another command", log: [])
+            return
+        }
+        rollback = [.rollingBack, .rolledBack].contains(record.phase) ? record.cause : nil
+        guard record.isActive else {
+            outcome = DeploymentProgress.outcome(of: project, record)
+            return
+        }
+        let judge = ServiceJudge(view)
+        lines = record.services.compactMap { DeploymentProgress.line($0, record, judge) }
+    }
+
+    private static func outcome(of project: String, _ record: ProjectRecord) -> Outcome {
+        guard record.phase == .rolledBack else {
+            guard !record.unhealthy.isEmpty else { return .succeeded }
+            return .failed(
+                "project '\(project)' is deployed, but what was failing before still is: "
+                    + record.unhealthy, log: [])
+        }
+        let result =
+            record.services.isEmpty
+            ? "Its services were removed again, and its volumes are kept"
+            : record.unhealthy.isEmpty
+                ? "It is back at its previous version, and healthy"
+                : "It is back at its previous version, but is not healthy: \(record.unhealthy)"
+        return .failed("cannot deploy '\(project)': \(record.cause). \(result)", log: record.log)
+    }
+
+    private static func line(
+        _ service: ProjectService, _ record: ProjectRecord, _ judge: ServiceJudge
+    )
+        -> Line?
+    {
+        let line = { Line(service: service.name, state: $0, detail: $1) }
+        guard service.change != .ignore else { return nil }
+        guard let status = judge.status(of: service, in: record) else {
+            if record.phase == .rollingBack, service.step != .restored {
+                let others = record.services.filter { $0.replaces.contains(service.unit) }
+                guard !others.isEmpty else { return nil }
+                return line("waiting", "for \(others.map(\.unit).joined(separator: ", ")) to stop")
+            }
+            guard service.step == .notApplied else {
+                return line(
+                    judge.isGone(service.unit, isStrict: false) ? "removed" : "stopping", "")
+            }
+            guard record.phase == .deploying, service.change != .remove else { return nil }
+            let others = service.dependencies.map(\.service) + service.replaces
+            return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
+        }
+        guard service.change != .keep || !status.isReady else { return nil }
+        let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) healthy" : ""
+        let state =
+            status.state == .started
+            ? "starting" : status.state == .busy ? "running" : "\(status.state)"
+        return line(state, [count, status.detail].filter { !$0.isEmpty }.joined(separator: "; "))
+    }
+}

@@ -1,0 +1,63 @@
+package import UnitFiles
+package import Wire
+
+/// What `martlet compose up` asks for.
+package struct DeploymentRequest {
+    package struct Service {
+        package let name: String
+        package let unit: UnitName
+        package let text: String
+        package let dependencies: [ServiceDependency]
+        /// The services after whose update it is restarted.
+        package let restartsWith: [String]
+        /// The volumes that it names, but that do not belong to the project.
+        let externalVolumes: [String]
+
+        package init(
+            _ name: String, unit: UnitName, text: String, dependencies: [ServiceDependency] = [],
+            restartsWith: [String] = [], externalVolumes: [String] = []
+        ) {
+            (self.name, self.unit, self.text) = (name, unit, text)
+            (self.dependencies, self.restartsWith) = (dependencies, restartsWith)
+            self.externalVolumes = externalVolumes
+        }
+    }
+
+    package let project: String
+    package var services: [Service]
+    /// The file's other services, such as those of inactive profiles. They stay as they are.
+    package var unselected: Set<String> = []
+    /// Services that the file no longer has are removed.
+    package var removesOrphans = false
+    package var secrets = ProjectSecrets()
+
+    package init(_ project: String, _ services: [Service]) {
+        (self.project, self.services) = (project, services)
+    }
+
+    /// Keeps only these services and what they depend on.
+    package mutating func select(_ names: Set<String>) {
+        let dependencies = Dictionary(services.map { ($0.name, $0.dependencies) }) { first, _ in
+            first
+        }
+        var (kept, open) = (names, Array(names))
+        while let name = open.popLast() {
+            open += (dependencies[name] ?? []).map(\.service).filter { kept.insert($0).inserted }
+        }
+        unselected.formUnion(services.map(\.name).filter { !kept.contains($0) })
+        services.removeAll { !kept.contains($0.name) }
+    }
+
+    /// The project's volumes after this request, in the form of `ProjectRecord.volumes`.
+    func volumes(after earlier: [String]) -> [String] {
+        let named = services.flatMap { service in
+            let spec = UnitSpec(service.text, of: service.unit)
+            let units =
+                service.unit.isTemplate
+                ? (0..<(spec.count ?? 0)).map { service.unit.instance($0 + 1) } : [service.unit]
+            return spec.volumes.flatMap { volume in units.map { volume.resolved(for: $0) } }
+        }
+        return Set(earlier + named.compactMap { $0.entry(inProject: project) })
+            .subtracting(services.flatMap(\.externalVolumes)).sorted()
+    }
+}

@@ -1,0 +1,63 @@
+package import Base
+package import ClusterModel
+internal import Records
+package import Wire
+
+/// Advances the deployments of all projects while its scheduler leads.
+///
+/// All progress is in the store. Only the timers are here, so a new leader gives each service its
+/// full time again.
+package struct ProjectController {
+    /// The next change of one project.
+    package struct Step {
+        package let project: String
+        /// Nil deletes it.
+        package var record: ProjectRecord?
+        /// The record's revision on which the step is based.
+        package let revision: Int64
+        /// The rollback begins, and `ProjectRecord.log` is to be filled first.
+        package let needsLog: Bool
+        let operations: [Operation]
+
+        package var transaction: TxnRequest {
+            let key = ProjectKeys(project: project).record
+            let own: Operation = record.map { .put(key, $0.encoded) } ?? .delete(key)
+            return TxnRequest(
+                compare: [Compare(target: .mod, key: key, number: revision)],
+                success: operations + [own])
+        }
+    }
+
+    private var timers: [String: Deployment.Timers] = [:]
+
+    package init() {}
+
+    /// `now` is monotonic, and `time` counts from 1970.
+    package mutating func step(_ view: ClusterView, at now: Instant, time: Instant) -> [Step] {
+        let active = view.projects.filter(\.value.isActive).sorted { $0.key < $1.key }
+        let earlier = exchange(&timers, with: [:])
+        guard !active.isEmpty else { return [] }
+        let judge = ServiceJudge(view)
+        return active.compactMap { name, record in
+            let key = "\(name)/\(record.id)/\(record.phase)"
+            var deployment = Deployment(
+                ProjectKeys(project: name), record, view, judge, earlier[key] ?? [:], at: now)
+            deployment.advance()
+            timers[key] = deployment.timers
+            guard var next = deployment.result, next != record else {
+                return deployment.result == nil ? step(name, nil, deployment, view) : nil
+            }
+            if next.phase != record.phase { next.since = time.nanoseconds }
+            return step(name, next, deployment, view)
+        }
+    }
+
+    private func step(
+        _ name: String, _ next: ProjectRecord?, _ deployment: Deployment, _ view: ClusterView
+    ) -> Step {
+        Step(
+            project: name, record: next, revision: view.projectRevisions[name] ?? 0,
+            needsLog: view.projects[name]?.phase == .deploying && next?.phase == .rollingBack,
+            operations: deployment.operations)
+    }
+}

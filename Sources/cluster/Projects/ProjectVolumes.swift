@@ -1,0 +1,102 @@
+package import ClusterModel
+package import Plans
+package import Records
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+/// The volumes of a project, which `martlet compose down --volumes` deletes.
+package struct ProjectVolumes {
+    /// What to run on each online machine. A machine reports a new volume late, and a cache has no
+    /// record, so every machine is asked.
+    package private(set) var deletions: [(machine: String, command: [String])] = []
+    /// The machines that have a copy and are offline.
+    package private(set) var offline: [String] = []
+
+    private let keys: ProjectKeys
+    private let view: ClusterView
+    private let records: [VolumeRecord]
+
+    /// podman exits with 1 for a volume that does not exist, and refuses to remove one that is in use.
+    private static let script = """
+        for name; do case $name in /*) rm -rf --one-file-system "$name" ;; \
+        *) podman volume exists "$name"; case $? in 0) podman volume rm "$name" ;; 1 | 127) ;; \
+        *) false ;; esac ;; esac || exit; done
+        """
+
+    /// Throws if a unit outside the project names one of them.
+    package init(of project: String, _ view: ClusterView) throws(PlanRefusal) {
+        let record = view.projects[project] ?? ProjectRecord()
+        let volumes = record.volumes.compactMap { UnitVolume(entry: $0, inProject: project) }
+        let all = (view.volumes ?? []).filter { $0.volume.map(volumes.contains) == true }
+        (keys, self.view) = (ProjectKeys(project: project), view)
+        records = all.filter { $0.namespace == project }
+        try check(volumes, besides: Set(record.services.map(\.unit)))
+        for machine in view.machines.keys.sorted() {
+            let foreign = all.filter { $0.namespace != project && $0.machine == machine }.map(
+                \.volume)
+            let entries = volumes.filter { !foreign.contains($0) }.compactMap {
+                $0.entry(inProject: project)
+            }
+            guard !entries.isEmpty else { continue }
+            deletions.append((machine, ["/bin/sh", "-c", ProjectVolumes.script, "sh"] + entries))
+        }
+        offline = Set(records.filter { !$0.abandoned }.map(\.machine))
+            .filter { view.machines[$0] == nil }.sorted()
+    }
+
+    private func check(_ volumes: [UnitVolume], besides own: Set<String>) throws(PlanRefusal) {
+        for (unit, spec) in view.desiredStates.sorted(by: { $0.key < $1.key })
+        where !own.contains(unit) {
+            guard let name = UnitName(exactly: unit),
+                let shared = UnitSpec(spec.text, of: name).volumes.first(where: volumes.contains)
+            else { continue }
+            throw .failed("cannot delete the \(shared): the unit '\(unit)' names it too")
+        }
+    }
+
+    /// Deletes the records of the copies that are gone now, and then that of the project.
+    package func writes(afterDeletingOn machines: Set<String>) -> [GuardedWrite] {
+        let left = Set(offline + deletions.map(\.machine)).subtracting(machines)
+        var own = view.write(nil, keys)
+        if !left.isEmpty { own.operation = nil }
+        return [own]
+            + records.filter { machines.contains($0.machine) }.map {
+                GuardedWrite(key: $0.key, operation: .delete($0.key))
+            }
+    }
+}
+
+extension UnitVolume {
+    private static let stateDirectories = "/var/lib/"
+
+    /// Its form in `ProjectRecord.volumes`: a podman volume's name, or a state directory's path. Nil
+    /// for a state directory that is not named after the project, which may be anybody's.
+    func entry(inProject project: String) -> String? {
+        guard name.first?.isLetter == true || name.first?.isNumber == true,
+            !name.contains(where: "/%".contains)
+        else { return nil }
+        switch kind {
+        case .podman: return name
+        case .stateDirectory:
+            return name.hasPrefix(project + ".") ? UnitVolume.stateDirectories + name : nil
+        case .sticky: return nil
+        }
+    }
+
+    init?(entry: String, inProject project: String) {
+        let name = entry.trimmingPrefix(UnitVolume.stateDirectories)
+        self.init(name.count == entry.count ? .podman : .stateDirectory, String(name))
+        guard self.entry(inProject: project) == entry else { return nil }
+    }
+}
+
+extension ClusterView {
+    /// The names of the volumes that the project has, or that its namespace has records of.
+    package func volumeNames(ofProject project: String) -> Set<String> {
+        let own = (projects[project]?.volumes ?? []).compactMap {
+            UnitVolume(entry: $0, inProject: project)
+        }
+        return Set(own.map(\.name) + (volumes ?? []).filter { $0.namespace == project }.map(\.name))
+    }
+}

@@ -1,0 +1,112 @@
+/// The services of a Compose file, which are deployed and rolled back together (proto/project.proto).
+///
+/// - `DeploymentPlan` compares the wanted services with the cluster, and begins a deployment.
+/// - `ProjectSecrets` gives each value of a secret a name of its own, so that it can be rolled back.
+/// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
+///   dependencies, and restores all of them if one does not become healthy.
+/// - `ServiceJudge` says how far a service is, for the controller and for `DeploymentProgress`.
+/// - `ProjectRemoval` takes a project down, and `ProjectVolumes` deletes its volumes on request.
+///
+/// Invariants:
+/// - A deployment succeeds only when all of its services are healthy at the same time.
+/// - A rollback returns to the last deployment that ended, also if others were begun since.
+/// - A unit never runs beside the one whose volumes or ports it takes over.
+/// - The controller writes nothing outside the project's namespace, and never deletes a volume.
+///
+/// Imports: `Problems`, `Plans`, `Placement`, `Records`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`,
+/// `Base`. Never: the store, files, clocks.
+package import ClusterModel
+internal import Records
+package import UnitFiles
+package import Wire
+
+/// The keys of one project.
+struct ProjectKeys {
+    let project: String
+
+    var record: [UInt8] { SystemKeys.projects + Array("\(project):".utf8) }
+
+    func texts(of unit: UnitName) -> [UInt8] { SystemKeys.projects + Array(unit.description.utf8) }
+
+    func secret(_ name: String) -> [UInt8] { SystemKeys.secrets + Array("\(project):\(name)".utf8) }
+
+    /// Nil unless the service's unit is in the project's namespace.
+    func unit(of service: ProjectService) -> UnitName? {
+        UnitName(exactly: service.unit).flatMap { $0.namespace == project[...] ? $0 : nil }
+    }
+
+    /// Deletes every `ProjectUnit`.
+    var deletionOfTexts: Operation {
+        let request = DeleteRangeRequest(key: record + [0], rangeEnd: SystemKeys.end(of: record))
+        return Operation(operation: .deleteRange(request))
+    }
+}
+
+extension ProjectRecord {
+    /// Whether the controller has work to do.
+    package var isActive: Bool { [.deploying, .rollingBack, .removing].contains(phase) }
+
+    /// The phase as `--json` has it.
+    package var phaseName: String {
+        phase == .rollingBack ? "rolling-back" : phase == .rolledBack ? "rolled-back" : "\(phase)"
+    }
+
+    /// One line on the latest deployment.
+    package var summary: String {
+        switch phase {
+        case .deploying: "version \(version) is being deployed"
+        case .deployed: services.isEmpty ? "it is down" : "version \(version) is deployed"
+        case .rollingBack: "version \(version) is being rolled back: \(cause)"
+        case .rolledBack: "version \(version) was rolled back: \(cause)"
+        case .removing: "it is being removed"
+        case .unrecognized: "a later release is changing it"
+        }
+    }
+}
+
+extension ProjectUnitState {
+    init(_ spec: UnitWish) {
+        self.init(
+            text: spec.text, count: spec.count, target: spec.target.rawValue,
+            restarts: spec.restarts)
+    }
+
+    /// The stored spec with this state.
+    func applied(to stored: UnitWish?) -> UnitWish {
+        var spec = stored ?? UnitWish()
+        (spec.text, spec.count, spec.restarts) = (text, count, restarts)
+        spec.target = UnitTarget(rawValue: target)
+        return spec
+    }
+
+    /// A restart does not count as a difference.
+    func isSame(as other: ProjectUnitState?) -> Bool {
+        text == other?.text && count == other?.count && target == other?.target
+    }
+}
+
+extension ClusterView {
+    /// What a project's commands and its controller read, in addition to `RecordKind.scheduling`.
+    package static let projectKinds = RecordKind.progress + [.projects, .services]
+
+    /// The service's instances that are active, in the order of their numbers.
+    package func runningInstances(of service: ProjectService) -> [(unit: UnitName, machine: String)]
+    {
+        let units = UnitName(exactly: service.unit).map(placedUnits) ?? []
+        return units.sorted { ($0.utf8.count, $0) < ($1.utf8.count, $1) }.flatMap { unit in
+            currentLocations(unit).filter { $0.report?.active == "active" }.compactMap { place in
+                UnitName(exactly: unit).map { (unit: $0, machine: place.machine) }
+            }
+        }
+    }
+
+    /// The machines that have an instance of the service, online or not.
+    package func machines(of service: ProjectService) -> [String] {
+        let units = UnitName(exactly: service.unit).map(placedUnits) ?? []
+        return Set(units.flatMap(currentLocations).map(\.machine)).sorted()
+    }
+
+    func state(ofUnit unit: String) -> ProjectUnitState? {
+        desiredStates[unit].map(ProjectUnitState.init)
+    }
+}

@@ -1,0 +1,37 @@
+import Base
+import Client
+import ClusterModel
+import EventLoop
+import UnitFiles
+import UserOperations
+import Wire
+
+/// Reads the last log lines of a unit that has failed, before a rollback replaces it.
+enum LogTail {
+    private static let timeout = Instant.Span.seconds(3)
+    private static let interval = Instant.Span.milliseconds(50)
+    private static let (lines, lineLength) = (20, 300)
+
+    /// Yields what has arrived in time, which may be nothing.
+    static func read(
+        _ unit: String, on machine: String, _ client: Client, in cluster: ClusterView,
+        then: @escaping ([String]) -> Void
+    ) {
+        guard let unit = UnitName(exactly: unit) else { return then([]) }
+        var text: [UInt8] = []
+        let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
+        let reader = JournalReader(caller, unit, CallTicket(lines: UInt32(lines))) { text += $0 }
+        reader.connect(at: cluster, on: machine)
+        let deadline = client.loop.now + timeout
+        let poll = Timer(on: client.loop) { [loop = client.loop] timer in
+            guard reader.isDone || loop.now >= deadline else { return }
+            timer.close()
+            reader.close()
+            then(
+                text.split(separator: 0x0A).suffix(lines).map {
+                    String(decoding: $0.prefix(lineLength), as: UTF8.self)
+                })
+        }
+        poll.start(every: interval)
+    }
+}
