@@ -3,9 +3,10 @@ internal import CYAML
 extension YAML {
     /// The documents of a file, without those that are empty. The tag `!!binary` is refused
     /// unless `allowsBinary` is set; see `isBinary`. With `onDuplicate`, the last of two equal keys
-    /// wins and is reported to it. Lines count from `firstLine`.
+    /// wins and is reported to it. Lines count from `firstLine`. `localTags` are accepted too; see `tag`.
     package static func documents(
         _ bytes: [UInt8], allowsBinary: Bool = false, firstLine: Int = 1,
+        localTags: [String] = [],
         onDuplicate: ((Fault) -> Void)? = nil
     ) throws(Fault) -> [YAML] {
         guard bytes.count <= Limits.file else {
@@ -16,7 +17,8 @@ extension YAML {
                 return .failure(Fault(line: 1, message: "out of memory"))
             }
             defer { unsafe cyaml_close(reader) }
-            var tree = TreeBuilder(allowsBinary: allowsBinary, onDuplicate: onDuplicate)
+            var tree = TreeBuilder(
+                allowsBinary: allowsBinary, localTags: localTags, onDuplicate: onDuplicate)
             do throws(Fault) {
                 while let event = try unsafe next(reader, firstLine) { try tree.take(event) }
                 return .success(tree.documents)
@@ -64,6 +66,7 @@ private struct TreeBuilder {
         var isMap: Bool
         var line: Int
         var anchor: String?
+        var tag: String?
         var items: [YAML] = []
         var entries: [YAML.Entry] = []
         /// The place of each key in `entries`.
@@ -94,15 +97,19 @@ private struct TreeBuilder {
     private var anchors: [String: (value: YAML, weight: Int)] = [:]
     private var nodes = 0
     private let allowsBinary: Bool
+    private let localTags: [String]
 
     private let onDuplicate: ((YAML.Fault) -> Void)?
 
-    init(allowsBinary: Bool, onDuplicate: ((YAML.Fault) -> Void)?) {
+    init(allowsBinary: Bool, localTags: [String], onDuplicate: ((YAML.Fault) -> Void)?) {
+        self.localTags = localTags
         self.allowsBinary = allowsBinary
         self.onDuplicate = onDuplicate
     }
 
     mutating func take(_ event: Event) throws(YAML.Fault) {
+        var event = event
+        let tag = event.tag.map(localTags.contains) == true ? event.tag.take() : nil
         switch event.kind {
         case CYAML_DOCUMENT: anchors = [:]
         case CYAML_MAP, CYAML_LIST:
@@ -111,16 +118,21 @@ private struct TreeBuilder {
                 throw fault(event, "lists and maps are nested more than \(Limits.depth) deep")
             }
             branches.append(
-                Branch(isMap: event.kind == CYAML_MAP, line: event.line, anchor: event.anchor))
+                Branch(
+                    isMap: event.kind == CYAML_MAP, line: event.line, anchor: event.anchor, tag: tag
+                ))
         case CYAML_MAP_END, CYAML_LIST_END:
             let branch = branches.removeLast()
-            try add(YAML(branch.content, line: branch.line), branch.weight, branch.anchor)
+            var value = YAML(branch.content, line: branch.line)
+            value.tag = branch.tag
+            try add(value, branch.weight, branch.anchor)
         case CYAML_SCALAR:
             let isBinary = allowsBinary && event.tag == "tag:yaml.org,2002:binary"
             if !isBinary { try checkTag(event) }
             let isPlain = event.tag.map(TreeBuilder.plainTags.contains) ?? event.isPlain
             var value = YAML(.scalar(event.text, isPlain: isPlain), line: event.line)
             value.isBinary = isBinary
+            value.tag = tag
             try add(value, 1, event.anchor)
         case CYAML_ALIAS:
             guard let known = event.anchor.flatMap({ anchors[$0] }) else {

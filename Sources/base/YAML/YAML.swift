@@ -44,6 +44,8 @@ package struct YAML: Equatable, Sendable {
     package var line: Int
     /// The scalar has the tag `!!binary`: its text is base64.
     package var isBinary = false
+    /// A local tag that the reader of the file has asked for, such as `!reset`.
+    package var tag: String?
 
     package init(_ content: Content, line: Int = 0) {
         self.content = content
