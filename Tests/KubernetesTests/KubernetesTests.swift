@@ -235,15 +235,15 @@ import YAML
         ("0 0 * * 0-2", "Sun,Mon..Tue *-*-* 0:0:00", "0 0 * * 0,1-2"),
     ])
     func cronAndSystemdMeanTheSameTimes(_ cron: String, _ calendar: String, _ back: String) {
-        #expect(Schedule(cron: cron)?.calendar == calendar)
-        #expect(Schedule(calendar: calendar)?.cron == back)
+        #expect(CronSchedule(cron: cron)?.calendar == calendar)
+        #expect(CronSchedule(calendar: calendar)?.cron == back)
     }
 
     @Test(arguments: [
         "", "* * * *", "60 * * * *", "* * 1 * 1", "*/0 * * * *", "5-1 * * * *", "a * * * *",
         "@reboot", "* * * * 1/2", "+5 * * * *",
     ])
-    func whatIsNoScheduleIsNone(_ cron: String) { #expect(Schedule(cron: cron) == nil) }
+    func whatIsNoScheduleIsNone(_ cron: String) { #expect(CronSchedule(cron: cron) == nil) }
 }
 
 extension YAML {

@@ -1,5 +1,5 @@
 /// When a job begins: cron's five fields, and systemd's calendar; crontab(5), systemd.time(7).
-struct Schedule: Equatable {
+package struct CronSchedule: Equatable {
     /// A value, a range, or either with a step; nothing means every one.
     struct Item: Equatable {
         var from: Int
@@ -32,11 +32,11 @@ struct Schedule: Equatable {
 
     /// Nil for what is no schedule, and for one with days of the month and of the week: cron takes either, and
     /// systemd both at once.
-    init?(cron text: String) {
-        let words = (Schedule.macros[text] ?? text).split(separator: " ")
+    package init?(cron text: String) {
+        let words = (CronSchedule.macros[text] ?? text).split(separator: " ")
         guard words.count == 5 else { return nil }
-        for (word, kind) in zip(words, Schedule.kinds) {
-            guard let items = Schedule.items(word, kind) else { return nil }
+        for (word, kind) in zip(words, CronSchedule.kinds) {
+            guard let items = CronSchedule.items(word, kind) else { return nil }
             fields.append(items)
         }
         guard fields[2].isEmpty || fields[4].isEmpty else { return nil }
@@ -86,8 +86,8 @@ struct Schedule: Equatable {
     }
 
     /// "*/5 * * * 1-5"
-    var cron: String {
-        zip(fields, Schedule.kinds).map { items, kind in
+    package var cron: String {
+        zip(fields, CronSchedule.kinds).map { items, kind in
             items.isEmpty
                 ? "*"
                 : items.map { item in
@@ -100,7 +100,7 @@ struct Schedule: Equatable {
     }
 
     /// "Mon..Fri *-*-* *:0/5:00"
-    var calendar: String {
+    package var calendar: String {
         let parts = fields.prefix(4).map { items in
             items.isEmpty
                 ? "*"
@@ -110,14 +110,14 @@ struct Schedule: Equatable {
                 }.joined(separator: ",")
         }
         let days = fields[4].map { item in
-            Schedule.days[item.from] + (item.to.map { ".." + Schedule.days[$0] } ?? "")
+            CronSchedule.days[item.from] + (item.to.map { ".." + CronSchedule.days[$0] } ?? "")
         }.joined(separator: ",")
         return (days.isEmpty ? "" : days + " ")
             + "*-\(parts[3])-\(parts[2]) \(parts[1]):\(parts[0]):00"
     }
 
     /// As `calendar` writes it; nil for what cron cannot say.
-    init?(calendar text: String) {
+    package init?(calendar text: String) {
         var words = text.split(separator: " ").map(String.init)
         let days = words.count == 3 ? words.removeFirst() : "*"
         guard words.count == 2 else { return nil }
@@ -126,7 +126,7 @@ struct Schedule: Equatable {
         guard date.count == 3, date[0] == "*", time.count == 3 || time.count == 2,
             time.count == 2 || Int(time[2]) == 0
         else { return nil }
-        let fields = [time[1], time[0], date[2], date[1], days[...]].map { Schedule.dashed($0) }
+        let fields = [time[1], time[0], date[2], date[1], days[...]].map { CronSchedule.dashed($0) }
         self.init(cron: fields.joined(separator: " "))
     }
 

@@ -43,7 +43,10 @@ package struct SchedulingOption: Sendable {
             defaultValue: "any machine", example: "m1"),
         SchedulingOption(
             name: "MachineOf", isFromFleet: true, legacyName: "X-ConditionMachineOf",
-            meaning: "Run the unit on the same machine as these units, and move it when they move.",
+            meaning: """
+                Run the unit on the same machine as these units, and move it when they move. A \
+                template that names one of its own instances keeps them all on one machine.
+                """,
             values: "a list of unit names", defaultValue: "none", example: "db.service"),
         SchedulingOption(
             name: "MachineMetadata", isFromFleet: true, legacyName: "X-ConditionMachineMetadata",

@@ -19,7 +19,7 @@
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `FileOption` is a value of `File=`, and `FileMount` its content in the unit's text. `SecretMount`
 ///   is a value of `Secret=`. `QuadletAdditions` gets both into the container.
-/// - `Calendar` computes when a scheduled job is due.
+/// - `Calendar` computes when a scheduled job is due, and `CronSchedule` translates cron's syntax.
 ///
 /// Invariants:
 /// - The errors in a file are reported together (up to `Limits.faults`), each with its line number

@@ -87,7 +87,10 @@ package struct UnitSpec: Equatable, Sendable {
         volumes = UnitMounts(file).volumes
         optionalPorts = quadlet?.optionalPorts ?? []
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
-        if name.isTemplate, options.contains(where: { UnitName.dependsOnInstance($0.value) }) {
+        if name.isTemplate,
+            followsOwnInstance(name)
+                || options.contains(where: { UnitName.dependsOnInstance($0.value) })
+        {
             instanceOptions = options
         }
         let suffix = quadlet == nil ? ".\(name.kind)" : Quadlet.suffix
@@ -112,6 +115,11 @@ package struct UnitSpec: Equatable, Sendable {
         !isGlobal && (sticky == .forever || (!volumes.isEmpty && !isEphemeral))
     }
 
+    /// Whether `MachineOf=` keeps the instances of this template beside one of them.
+    func followsOwnInstance(_ template: UnitName) -> Bool {
+        machineOf.contains { $0.template == template }
+    }
+
     /// Whether this is a template whose instances have different options.
     package var variesByInstance: Bool { !instanceOptions.isEmpty }
 
@@ -124,6 +132,7 @@ package struct UnitSpec: Equatable, Sendable {
     package func resolving(for instance: UnitName) -> (spec: UnitSpec, faults: [UnitFault]) {
         var (resolved, faults) = (UnitSpec(), [UnitFault]())
         resolved.read(instanceOptions, of: instance, &faults)
+        resolved.machineOf.removeAll { $0 == instance }
         resolved.isGlobal = isGlobal
         resolved.volumes = volumes
         resolved.optionalPorts = optionalPorts

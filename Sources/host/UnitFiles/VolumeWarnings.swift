@@ -5,7 +5,8 @@ enum VolumeWarnings {
     static func all(in file: UnitFile, _ spec: UnitSpec, of name: UnitName) -> [UnitFault] {
         guard spec.keepsData else { return hostPath(in: file, spec).map { [$0] } ?? [] }
         var messages: [String] = []
-        if name.isTemplate, spec.count ?? 0 > 1,
+        if name.isTemplate, spec.count ?? 0 > 1, spec.machine == nil,
+            !spec.followsOwnInstance(name),
             let volume = spec.volumes.first(where: { !UnitName.dependsOnInstance($0.name) })
         {
             messages.append(

@@ -67,7 +67,7 @@ extension Workload {
         if kind == .cron, (job.completions ?? 1) > 1 {
             coder.reject("'completions' above 1 is not supported in a CronJob", line)
         }
-        if kind == .cron, Schedule(cron: cron.schedule) == nil {
+        if kind == .cron, CronSchedule(cron: cron.schedule) == nil {
             coder.reject(
                 "unsupported 'spec.schedule' '\(cron.schedule)': expected five cron fields "
                     + "that do not restrict both the day of the month and the day of the week", line

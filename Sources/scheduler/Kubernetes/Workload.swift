@@ -317,7 +317,7 @@ struct CronJob: ManifestPart {
 
     mutating func fill(_ coder: inout MappingCoder) {
         coder.requiredField("schedule", &schedule)
-        if coder.isReading, let known = Schedule(cron: schedule) { schedule = known.cron }
+        if coder.isReading, let known = CronSchedule(cron: schedule) { schedule = known.cron }
         coder.choice("concurrencyPolicy", &overlap, ["Forbid", "Allow", "Replace"])
         coder.one("startingDeadlineSeconds", &late, isIdle: true)
         coder.one("successfulJobsHistoryLimit", &good, isIdle: true)

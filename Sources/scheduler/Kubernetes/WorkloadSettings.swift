@@ -97,8 +97,8 @@ extension Workload {
     private mutating func exchangeCron(_ unit: inout PodmanUnit) {
         var schedule: String? = unit.isReading ? nil : cron.schedule
         unit.one(
-            "X-Martlet/Schedule", &schedule, write: { Schedule(cron: $0)?.calendar ?? "" },
-            read: { Schedule(calendar: $0)?.cron })
+            "X-Martlet/Schedule", &schedule, write: { CronSchedule(cron: $0)?.calendar ?? "" },
+            read: { CronSchedule(calendar: $0)?.cron })
         cron.schedule = schedule ?? ""
         unit.preserved("ConcurrencyPolicy", &cron.overlap)
         unit.preserved("StartingDeadlineSeconds", &cron.late)
