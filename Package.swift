@@ -300,6 +300,7 @@ let package = Package(
         library(
             "scheduler/Fleet",
             ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
+        library("scheduler/Compose", ["Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         library(
             "scheduler/SchedulerConfig",
@@ -415,6 +416,9 @@ let package = Package(
                 "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
+            "cli/ComposeCommands",
+            ["Compose", "CommandBase", "Daemon", "UnitFiles", "Base", argumentParser]),
+        library(
             "cli/ServiceCommands",
             [
                 "ClusterModel", "ClusterOperations", "HostNetwork", "Daemon", "UnitFiles",
@@ -443,6 +447,7 @@ let package = Package(
         library(
             "cli/Command",
             [
+                "ComposeCommands",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
                 "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
                 "ClusterQueries", "CommandBase", "ServiceCommands", "StoreCommands", "UnitCommands",

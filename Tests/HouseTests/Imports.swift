@@ -11,7 +11,8 @@ enum Layers {
     static let pure: Set = [
         "Base", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog", "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
-        "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Store", "RPC", "Client", "Passwords",
+        "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Compose", "Store", "RPC", "Client",
+        "Passwords",
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",

@@ -15,6 +15,7 @@
 /// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
 package import CommandBase
+internal import ComposeCommands
 internal import Daemon
 package import EventLoop
 
@@ -50,7 +51,12 @@ package enum Command {
     static func parse(
         _ typed: [String], _ terminal: Terminal
     ) throws(CommandError) -> (any Verb)? {
-        let arguments = FamiliarCommands.replacingSynonym(in: typed)
+        var arguments = FamiliarCommands.replacingSynonym(in: typed)
+        if let first = CommandLookup.wordPositions(in: arguments).first,
+            arguments[first] == "compose"
+        {
+            arguments = ComposeArguments.movingOptionsAfterVerb(in: arguments, at: first)
+        }
         if let (verb, rest) = CommandLookup.verb(arguments),
             let parsed = try? verb.parseAsRoot(rest) as? any Verb
         {

@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import BackupCommands
 internal import ClusterCommands
 package import CommandBase
+internal import ComposeCommands
 internal import Roff
 internal import ServiceCommands
 internal import StoreCommands
@@ -43,6 +44,7 @@ package struct Martlet: ParsableCommand {
             CommandGroup(
                 name: "Workload",
                 subcommands: [
+                    ComposeNoun.self,
                     RunVerb.self, ApplicationListVerb.self, UnitNoun.self, VolumeNoun.self,
                     SecretNoun.self,
                     TemplateNoun.self,

@@ -1,0 +1,17 @@
+/// The commands for Compose projects: `martlet compose`.
+///
+/// `ComposeOptions` names the project for every verb, and `ComposeArguments` lets those options stand
+/// where Docker has them.
+///
+/// Imports: `Compose`, `CommandBase`, `UnitFiles`, `Daemon`.
+/// Never: `RPC`, `Store`, another target of commands.
+package import ArgumentParser
+package import CommandBase
+
+package struct ComposeNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun("compose", "Run the services of a Compose file.", [ComposeConvertVerb.self])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}

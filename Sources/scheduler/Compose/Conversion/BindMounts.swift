@@ -1,0 +1,158 @@
+/// Decides what becomes of each path of the workstation that a service mounts. All services get the
+/// same answer for a path, so that they still share it.
+struct BindMounts {
+    enum Use {
+        /// Its content travels with the unit.
+        case files
+        /// A folder of data, which becomes a volume.
+        case volume
+        /// One file of data, such as a database, which is kept in a state directory.
+        case dataFile
+        /// A file that does not exist.
+        case nothing
+    }
+
+    private var uses: [String: Use] = [:]
+    private let workstation: Workstation
+
+    /// Files that only keep an empty folder in a repository.
+    private static let placeholders = [
+        ".gitkeep", ".gitignore", ".keep", ".placeholder", ".DS_Store", ".git",
+    ]
+    private static let dataSuffixes = ["db", "sqlite", "sqlite3", "rdb", "aof", "log"]
+    /// Files that a database or a certificate client has written.
+    private static let dataFiles = [
+        "PG_VERSION", "ibdata1", "WiredTiger", "aria_log_control", "acme.json",
+    ]
+    private static let dataWords = [
+        "database", "db", "storage", "upload", "uploads", "log", "logs", "media", "backup",
+        "backups", "cache",
+        "state", "library", "downloads",
+    ]
+    private static let fileSuffixes = """
+        cfg cnf conf config crt env hcl html ini js json key php pem properties py rb sh sql template toml ts
+        txt xml yaml yml
+        """.split(whereSeparator: \.isWhitespace).map(String.init)
+
+    init(_ mounts: [Mount], of project: ComposeProject, volumes: Set<String>, _ messages: Messages)
+    {
+        workstation = project.workstation
+        var users: [String: [Mount]] = [:]
+        for mount in mounts {
+            if case .local(let path, _) = mount.source { users[path, default: []].append(mount) }
+        }
+        var kept: [String] = []
+        for mount in mounts {
+            guard case .local(let path, let volume) = mount.source, uses[path] == nil else {
+                continue
+            }
+            let writers = users[path, default: []].filter { !$0.isReadOnly }
+            let use = use(of: path, writers: writers, hasVolume: volumes.contains(volume))
+            uses[path] = use
+            report(
+                use, of: path, volume: volume, exists: volumes.contains(volume),
+                at: mount.node.place, messages)
+            guard use == .volume else { continue }
+            if let other = kept.first(where: { Path.overlap($0, path) }) {
+                messages.warn(
+                    "'\(shown(path))' and '\(shown(other))' are separate volumes, and neither shows the other's "
+                        + "files; mount the same folder in both places", at: mount.node.place)
+            }
+            kept.append(path)
+        }
+    }
+
+    subscript(path: String) -> Use { uses[path] ?? .nothing }
+
+    func shown(_ path: String) -> String {
+        let shown = workstation.display(path)
+        return Path.isAbsolute(shown) || shown == "." ? shown : "./" + shown
+    }
+
+    // MARK: Deciding
+
+    private func use(of path: String, writers: [Mount], hasVolume: Bool) -> Use {
+        let isDataFile = BindMounts.isDataFile(path) && !writers.isEmpty
+        switch workstation.kind(path) {
+        case .file, .special: return isDataFile ? .dataFile : .files
+        case .missing:
+            return isDataFile ? .dataFile : BindMounts.looksLikeFile(path) ? .nothing : .volume
+        case .unreadable: return writers.isEmpty ? .files : .volume
+        case .folder:
+            guard let names = contents(of: path) else { return writers.isEmpty ? .files : .volume }
+            if names.isEmpty { return .volume }
+            guard !writers.isEmpty else { return .files }
+            let hasDatabase = names.contains {
+                BindMounts.isDataFile($0) && Path.suffix($0) != "log"
+            }
+            let isData =
+                hasVolume || hasDatabase
+                || writers.contains { BindMounts.isData(path, at: $0.target) }
+            return isData ? .volume : .files
+        }
+    }
+
+    /// Nil if the folder cannot be read.
+    private func contents(of folder: String) -> [String]? {
+        try? workstation.names(folder).get().filter { !BindMounts.placeholders.contains($0) }
+    }
+
+    private static func isDataFile(_ path: String) -> Bool {
+        dataFiles.contains(Path.name(path)) || dataSuffixes.contains(Path.suffix(path))
+    }
+
+    static func looksLikeFile(_ path: String) -> Bool {
+        let name = Path.name(path)
+        // As in "Caddyfile", but not "seafile" or ".config".
+        let isToolFile = name.hasSuffix("file") && name.first?.isUppercase == true
+        return isToolFile || fileSuffixes.contains(Path.suffix(path)) && name != ".config"
+    }
+
+    private static func isData(_ source: String, at target: String) -> Bool {
+        let parts = Path.components(target)
+        if parts.first == "etc" && target != "/etc/letsencrypt"
+            || parts.contains(where: { $0.hasPrefix("docker-entrypoint") })
+        {
+            return false
+        }
+        let isStateFolder =
+            parts.starts(with: ["var", "lib"]) && parts.count == 3
+            || parts.starts(with: ["var", "log"])
+            || parts.first == "bitnami" || target == "/etc/letsencrypt"
+        return isStateFolder
+            || [source, target].map { Path.name($0).lowercased() }.contains {
+                $0.hasSuffix("data") || dataWords.contains($0)
+            }
+    }
+
+    private func report(
+        _ use: Use, of path: String, volume: String, exists: Bool, at place: Place,
+        _ messages: Messages
+    ) {
+        let name = shown(path)
+        switch use {
+        case .nothing:
+            messages.warn(
+                "'\(name)' does not exist, so nothing is mounted; create the file", at: place)
+        case .files:
+            guard exists else { return }
+            messages.warn(
+                "'\(name)' is now sent with the unit, and the volume '\(volume)' that it was is not used",
+                at: place)
+        case .volume, .dataFile:
+            let isEmpty =
+                switch workstation.kind(path) {
+                case .missing, .file(size: 0, _): true
+                case .folder: contents(of: path)?.isEmpty == true
+                default: false
+                }
+            guard !isEmpty else {
+                return messages.note("'\(name)' becomes the volume '\(volume)'", at: place)
+            }
+            messages.warn(
+                "'\(name)' is data, and becomes the volume '\(volume)'\(exists ? "" : ", which starts empty"): "
+                    + "what it holds here is not copied. To send it with the unit instead, mount it with ':ro'",
+                at: place)
+        }
+    }
+}

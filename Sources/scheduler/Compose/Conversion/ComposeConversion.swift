@@ -1,0 +1,127 @@
+package import UnitFiles
+
+/// The units of a project.
+package struct ComposeConversion: Equatable, Sendable {
+    /// What only the cluster knows.
+    package struct Inputs: Equatable, Sendable {
+        /// The reference of each built image, by service. One that is missing gets a local name.
+        package var images: [String: String]
+        /// The stored name of each secret, by `ComposeSecret.name`. The default is that name.
+        package var secrets: [String: String]
+        /// The project's volumes in the cluster, as in `UnitVolume.name`. A relative path that has
+        /// become one of them stays a volume, whatever the folder holds now.
+        package var volumes: Set<String>
+
+        package init(
+            images: [String: String] = [:], secrets: [String: String] = [:],
+            volumes: Set<String> = []
+        ) {
+            (self.images, self.secrets, self.volumes) = (images, secrets, volumes)
+        }
+    }
+
+    package struct Unit: Equatable, Sendable {
+        package var service: String
+        /// With the project's namespace. A template has one `Count=` line.
+        package var name: UnitName
+        package var text: String
+        package var dependencies: [ComposeDependency]
+        /// The volumes that it names and that the project does not own.
+        package var externalVolumes: [String]
+
+        /// Such as "web@.container".
+        package var fileName: String {
+            "\(name.stem.drop { $0 != ":" }.dropFirst())\(Quadlet.suffix)"
+        }
+    }
+
+    /// Each comes after those that it depends on.
+    package var units: [Unit] = []
+    /// What the user should know about how the project runs on a cluster.
+    package var notices: [ComposeMessage] = []
+    package var warnings: [ComposeMessage] = []
+}
+
+extension ComposeProject {
+    package func convert(_ inputs: ComposeConversion.Inputs = ComposeConversion.Inputs())
+        throws(ComposeError) -> ComposeConversion
+    {
+        try ComposeError.catching {
+            let context = try ConversionContext(self, inputs)
+            var (conversion, errors) = (ComposeConversion(), [ComposeMessage]())
+            for service in active {
+                do {
+                    conversion.units.append(try ServiceConverter(service, context).convert())
+                } catch let error as ComposeError {
+                    errors += error.messages.filter { !errors.contains($0) }
+                }
+            }
+            guard errors.isEmpty else { throw ComposeError(messages: errors) }
+            conversion.notices = context.messages.notices
+            conversion.warnings = context.messages.warnings
+            return conversion
+        }
+    }
+}
+
+/// What the conversion of one service needs to know about all of them.
+struct ConversionContext {
+    let project: ComposeProject
+    let inputs: ComposeConversion.Inputs
+    let messages = Messages()
+    /// By service.
+    let mounts: [String: [Mount]]
+    let bindMounts: BindMounts
+
+    init(_ project: ComposeProject, _ inputs: ComposeConversion.Inputs) throws {
+        (self.project, self.inputs) = (project, inputs)
+        var mounts: [String: [Mount]] = [:]
+        for service in project.active {
+            mounts[service.name] = try Mount.all(of: service, in: project, earlier: mounts)
+        }
+        self.mounts = mounts
+        bindMounts = BindMounts(
+            project.active.flatMap { mounts[$0.name] ?? [] }, of: project, volumes: inputs.volumes,
+            messages)
+        try checkNetworks()
+    }
+
+    private func checkNetworks() throws {
+        var used: Set<String> = []
+        for service in project.active where service.node["network_mode"] == nil {
+            let entries = try service.node.entries("networks")
+            used.formUnion(entries.isEmpty ? ["default"] : entries.map(\.key))
+            for (name, entry) in entries where name != "default" {
+                _ = try project.definition(name, in: "networks", at: entry)
+            }
+        }
+        for (name, network) in try project.root.entries("networks") where used.contains(name) {
+            try check(network)
+        }
+        if used.count > 1, let networks = project.root["networks"] {
+            messages.warn(
+                "networks do not separate services: all containers reach each other",
+                at: networks.place)
+        }
+    }
+
+    private func check(_ network: Node) throws {
+        let options = ["driver_opts", "enable_ipv4", "enable_ipv6", "ipam", "labels"]
+        try network.allow(options + ["name", "external", "driver", "attachable", "internal"])
+        if try network.isExternal() {
+            messages.warn(
+                "the external network '\(network.key)' has no effect: a service of another project is reached as SERVICE.PROJECT",
+                at: network.place)
+        }
+        var ignored = options.compactMap { network[$0] }
+        if let driver = network["driver"], !["bridge", "overlay"].contains(try driver.text()) {
+            ignored.append(driver)
+        }
+        if try network.flag("internal"), let flag = network["internal"] { ignored.append(flag) }
+        for option in ignored {
+            messages.warn(
+                "'\(option.key)' of the network '\(network.key)' has no effect: all services are on the cluster's network",
+                at: option.place)
+        }
+    }
+}

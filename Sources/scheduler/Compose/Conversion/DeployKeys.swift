@@ -1,0 +1,218 @@
+internal import UnitFiles
+
+/// Placement, restarts, replicas and updates.
+extension ServiceConverter {
+    private var deploy: Node? { node["deploy"] }
+
+    func convertPlacement() throws {
+        try deploy?.allow([
+            "mode", "replicas", "labels", "endpoint_mode", "resources", "placement",
+            "restart_policy", "update_config",
+            "rollback_config",
+        ])
+        ignore(["labels"], of: deploy, "the labels of 'deploy' are for Swarm")
+        if deploy?["endpoint_mode"]?.scalar != "vip" {
+            ignore(["endpoint_mode"], of: deploy, "a service's name has one address")
+        }
+        ignore(["rollback_config"], of: deploy, "a rollback proceeds like an update")
+        guard let placement = deploy?["placement"] else { return }
+        try placement.allow(["constraints", "preferences", "max_replicas_per_node"])
+        for constraint in try placement.items("constraints") { try convert(constraint: constraint) }
+        for (index, preference) in try placement.items("preferences").enumerated() {
+            try preference.allow(["spread"])
+            guard let label = try preference.text("spread").after("node.labels."),
+                label.isWord(with: "._-/"), index == 0
+            else {
+                warn(
+                    "this preference has no effect: replicas are spread over one label of the machines",
+                    preference)
+                continue
+            }
+            add("X-Martlet", "Spread", label, preference)
+        }
+        if try !isOnePerMachine() {
+            ignore(["max_replicas_per_node"], of: placement, "only 1 is supported")
+        }
+    }
+
+    private func isOnePerMachine() throws -> Bool {
+        try deploy?["placement"]?["max_replicas_per_node"]?.integer() == 1
+    }
+
+    private func convert(constraint: Node) throws {
+        var rest = try constraint.text().unicodeScalars[...]
+        let subject = rest.take { !$0.isOne(of: "!=") }.trimmed
+        let sign = ["==": "=", "!=": "!="][rest.take { $0.isOne(of: "!=") }]
+        let value = rest.string.trimmed
+        guard let sign, subject.isWord(with: "._-/"), value.isWord(with: "._-/:") else {
+            throw constraint.invalid(expected: "a constraint such as 'node.labels.disk == ssd'")
+        }
+        if let label = subject.after("node.labels.") ?? subject.after("engine.labels.") {
+            add("X-Martlet", "MachineMetadata", label + sign + value, constraint)
+        } else if ["node.hostname", "node.id"].contains(subject), sign == "=" {
+            add("X-Martlet", "MachineID", value, constraint)
+        } else if subject == "node.role" || subject.hasPrefix("node.platform.") {
+            warn(
+                "the constraint on '\(subject)' has no effect: label the machines, and use node.labels",
+                constraint)
+        } else {
+            throw fail(
+                "the constraint '\(try constraint.text())' is not supported; label the machines, and use node.labels",
+                at: constraint.place)
+        }
+    }
+
+    // MARK: Restarts
+
+    /// "no", "on-failure" or "always"; nil if the file does not say.
+    private func restartCondition() throws -> String? {
+        if let condition = try deploy?["restart_policy"]?["condition"]?.choice([
+            "none", "on-failure", "any", "always", "unless-stopped",
+        ]) {
+            return condition == "none" ? "no" : condition == "on-failure" ? condition : "always"
+        }
+        guard let restart = node["restart"] else { return nil }
+        switch try restart.text().fields(":")[0] {
+        case "": return nil
+        case "no", "false", "none": return "no"
+        case "on-failure": return "on-failure"
+        case "always", "unless-stopped", "any": return "always"
+        default: throw restart.invalid(expected: "no, always, on-failure or unless-stopped")
+        }
+    }
+
+    func convertRestart(hasPorts: Bool) throws {
+        let (policy, condition) = (deploy?["restart_policy"], try restartCondition())
+        try policy?.allow(["condition", "delay", "max_attempts", "window"])
+        ignore(["window"], of: policy, "a service that fails is restarted for ever")
+        let limit =
+            try policy?["max_attempts"]
+            ?? node["restart"].flatMap { restart in
+                try restart.text().after("on-failure:").map(restart.with(text:))
+            }
+        if service.isJob {
+            let attempts =
+                try limit?.integer(0...UnitFiles.Limits.attempts) ?? (condition == "no" ? 0 : 2)
+            let pause = try policy?["delay"].map {
+                " pause=\(UnitText.duration(milliseconds: try $0.milliseconds()))"
+            }
+            if !service.options.isOn("Job"), !service.options.isScheduled {
+                add("X-Martlet", "Job", "yes", node)
+            }
+            add("X-Martlet", "Retry", "attempts=\(attempts)\(pause ?? "")", node)
+            return add("Service", "TimeoutStartSec", "infinity", node)
+        }
+        if let limit {
+            warn(
+                "the limit on restarts has no effect: a service that fails is restarted for ever",
+                limit)
+        }
+        if let delay = policy?["delay"] {
+            add(
+                "Service", "RestartSec", UnitText.duration(milliseconds: try delay.milliseconds()),
+                delay)
+        }
+        // Nothing tells a command that is meant to end from a worker, so it may end with 0 and stay done.
+        let hasOwnCommand = ["command", "entrypoint", "build"].contains { node[$0] != nil }
+        let isServer = hasPorts || node["healthcheck"] != nil || !service.options.domains.isEmpty
+        mayFinish = !isServer && (condition == nil ? hasOwnCommand : condition != "always")
+        guard mayFinish else { return }
+        add("Service", "Restart", "on-failure", node)
+        add("Service", "RemainAfterExit", "yes", node)
+    }
+
+    // MARK: Instances
+
+    /// Chooses between a template and a plain unit, and returns its name.
+    func convertInstances() throws -> UnitName {
+        let template = try unitName(of: service.label, isTemplate: true)
+        var draft = unit
+        addOptions(to: &draft)
+        let spec = UnitSpec(draft.text, of: template)
+        let hasData = spec.keepsData || !spec.volumes.isEmpty
+        let isJoined = project.active.contains { $0.joined.values.contains(service.name) }
+        let isSingle =
+            service.replicas == 1
+            && (hasData || service.isJob || isJoined || !service.joined.isEmpty)
+        let isTemplate = !service.isGlobal && !isSingle
+        if service.isGlobal {
+            if !service.options.isOn("Global") { add("X-Martlet", "Global", "yes", node) }
+            ignore(["replicas"], of: deploy, "a global service runs once on each machine")
+            if hasSharedData {
+                note("each machine has its own copy of its volumes", deploy ?? node)
+            }
+        }
+        if isTemplate {
+            add("X-Martlet", "Count", "\(service.replicas)", deploy?["replicas"] ?? node)
+        }
+        if isTemplate, service.replicas > 1 { try placeReplicas(of: template, spec) }
+        let isAwaited = project.active.contains {
+            $0.dependencies.contains { $0.service == service.name }
+        }
+        let isExclusive =
+            try hasHostPort || !spec.publicPorts.isEmpty || spec.isExclusive || isOnePerMachine()
+        try convertUpdate(
+            maySurge: isTemplate && !hasData && !isExclusive && !service.isJob,
+            isWanted: !mayFinish || isAwaited)
+        return isTemplate ? template : try unitName(of: service.label)
+    }
+
+    private func placeReplicas(of template: UnitName, _ spec: UnitSpec) throws {
+        let origin = deploy?["replicas"] ?? node
+        let isApart = try isOnePerMachine() || hasHostPort
+        if hasSharedData, spec.keepsData, spec.machine == nil {
+            guard !isApart else {
+                throw fail(
+                    "its replicas share data, which is on one machine, but need a machine each; remove the "
+                        + "published port or 'max_replicas_per_node', or set 'Ephemeral: true' in 'x-martlet'",
+                    at: origin.place)
+            }
+            add("X-Martlet", "MachineOf", template.instance(1).description, origin)
+            note("its replicas run on one machine, because they share data", origin)
+        } else if isApart, spec.machine == nil {
+            add("X-Martlet", "Conflicts", "\(service.label)@*.service", origin)
+            note("each of its replicas needs a machine of its own", origin)
+        }
+    }
+
+    private func convertUpdate(maySurge: Bool, isWanted: Bool) throws {
+        let config = deploy?["update_config"]
+        try config?.allow([
+            "parallelism", "delay", "monitor", "failure_action", "max_failure_ratio", "order",
+        ])
+        ignore(
+            ["max_failure_ratio"]
+                + (config?["failure_action"]?.scalar == "rollback" ? [] : ["failure_action"]),
+            of: config, "a failed update reverts the project")
+        let given =
+            try config?["parallelism"]?.integer(0...UnitFiles.Limits.count)
+            ?? (service.isJob ? 0 : 1)
+        let parallel = given == 0 ? max(service.replicas, 1) : given
+        let order = try config?["order"]?.choice(["start-first", "stop-first"])
+        var words = parallel > 1 ? ["parallel=\(parallel)"] : []
+        if maySurge, order.map({ $0 == "start-first" }) ?? isWanted {
+            words.append("surge=\(parallel)")
+        } else if order == "start-first" {
+            ignore(["order"], of: config, "a second container cannot have its data or its port")
+        }
+        let watch = try ["delay", "monitor"].compactMap { try config?[$0]?.milliseconds() }.max()
+        // A check has proved more than a second of running would.
+        let isChecked = unit.lines.contains { ["Check=tcp", "Check=container"].contains($0.text) }
+        if let span = watch ?? (isChecked ? 1_000 : nil) {
+            words.append("healthy=\(UnitText.duration(milliseconds: span))")
+        }
+        let allowance =
+            try (watch ?? 0) + (node["healthcheck"]?["start_period"]?.milliseconds() ?? 0)
+        if allowance > 120_000 {
+            words.append("deadline=\(UnitText.duration(milliseconds: allowance + 300_000))")
+        }
+        if let own = service.options.value("Update") {
+            words.append(own.first?.isNumber == true ? "parallel=\(own)" : own)
+        }
+        if !words.isEmpty {
+            add(
+                "X-Martlet", "Update", words.joined(separator: " "),
+                config ?? node["x-martlet"] ?? node)
+        }
+    }
+}

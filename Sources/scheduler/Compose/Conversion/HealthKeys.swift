@@ -1,0 +1,147 @@
+internal import UnitFiles
+
+/// `healthcheck`, and the `[X-Service]` sections with the service's names and domains.
+extension ServiceConverter {
+    /// Returns whether the container's own check, which may be its image's, says if it is healthy.
+    func convertHealthCheck() throws -> Bool {
+        let isAwaited = project.active.contains {
+            $0.dependencies.contains { $0.service == service.name && $0.condition == .healthy }
+        }
+        let check = node["healthcheck"] ?? node.child("healthcheck", .null)
+        try check.allow([
+            "test", "interval", "timeout", "retries", "start_period", "start_interval", "disable",
+        ])
+        let test = try check.items("test").map { try $0.text() }
+        if try check.flag("disable") || test.first == "NONE" {
+            pass("--no-healthcheck", check)
+            return false
+        }
+        guard !service.isJob else {
+            ignore(["healthcheck"], of: node, "a job succeeds or fails by its exit code")
+            return false
+        }
+        guard let origin = check["test"], !test.isEmpty else {
+            ignore(
+                ["interval", "timeout", "retries", "start_period"], of: check,
+                "without 'test', the image's check applies as it is")
+            return isAwaited || !check.isNull
+        }
+        add("Container", "HealthCmd", try healthCommand(test, origin), origin)
+        for (key, option) in [
+            ("interval", "HealthInterval"), ("timeout", "HealthTimeout"),
+            ("start_period", "HealthStartPeriod"),
+        ] {
+            guard let value = check[key], try value.milliseconds() > 0 else { continue }
+            // podman refuses a timeout of less than a second.
+            let span = max(try value.milliseconds(), key == "timeout" ? 1_000 : 0)
+            add("Container", option, UnitText.duration(milliseconds: span), value)
+        }
+        if let retries = check["retries"], try retries.integer() > 0 {
+            add("Container", "HealthRetries", "\(try retries.integer())", retries)
+        }
+        ignore(["start_interval"], of: check, "a starting container is checked twice a second")
+        // Checks that are written for Docker often fail during a first start, which must not be cut short.
+        add("Container", "HealthOnFailure", "none", check)
+        return true
+    }
+
+    /// podman 5.4 splits an array that starts with "CMD" at its spaces, and gives one of a single word to a shell.
+    private func healthCommand(_ test: [String], _ origin: Node) throws -> String {
+        let words = Array(test.dropFirst())
+        guard ["CMD", "CMD-SHELL"].contains(test[0]), !words.isEmpty else {
+            throw origin.invalid(expected: "a string, or a list of CMD or CMD-SHELL and a command")
+        }
+        if test[0] == "CMD-SHELL" { return ServiceConverter.array(test) }
+        if words.count > 1 { return ServiceConverter.array(words) }
+        guard !UnitText.isPlain(words[0]) else { return "CMD \(UnitText.literal(words[0]))" }
+        return ServiceConverter.array([
+            "CMD-SHELL", "'\(words[0].fields("'").joined(separator: "'\\''"))'",
+        ])
+    }
+
+    func convertServices(_ ports: [PortMapping], hasCheck: Bool) throws {
+        let options = service.options
+        guard !service.isJob else {
+            if let domain = options.domains.first {
+                throw fail("a job cannot have a domain", at: domain.place)
+            }
+            return
+        }
+        let domains = try options.domains.map {
+            (domain: $0, port: try $0.port ?? domainPort(ports, $0))
+        }
+        let declared = ports.first { !$0.container.isUDP }?.container.numbers.lowerBound
+        let main =
+            options.port ?? domains.first?.port
+            ?? declared.flatMap { isAmbiguous($0, ports) ? nil : $0 }
+        let isServed = !domains.isEmpty || options.port != nil
+        let check = hasCheck ? "container" : isServed ? "tcp" : "none"
+        let hasAddress = hasOwnNetwork || node["network_mode"]?.scalar == "host"
+        addSection("X-Service", name: nil, port: hasAddress || isServed ? main : nil, check: check)
+        for alias in try aliases() {
+            addSection(
+                "X-Service alias-\(alias.name)", name: alias.name,
+                port: isServed || !hasOwnNetwork && hasAddress ? main : nil, check: check)
+        }
+        var served = [main]
+        for (domain, port) in domains {
+            guard hasAddress, !isAmbiguous(port, ports) else {
+                throw fail(
+                    "the ingress cannot reach its port \(port), which is not on a network of its own or is also a published port",
+                    at: domain.place)
+            }
+            let section = port == main ? "X-Service" : "X-Service port-\(port)"
+            if !served.contains(port) {
+                addSection(
+                    section, name: "\(service.label.prefix(Limits.name - 6))-\(port)", port: port,
+                    check: check)
+                served.append(port)
+            }
+            unit.add(
+                section, "Domain", domain.rule.replacing("%", with: "%%"), at: domain.place,
+                isStrict: true)
+        }
+    }
+
+    /// `Port=` would mean the published port of this number, which leads to another one.
+    private func isAmbiguous(_ port: UInt16, _ ports: [PortMapping]) -> Bool {
+        ports.contains { mapping in
+            let isLeftToIngress = [80, 443].contains(port) && !service.options.domains.isEmpty
+            return mapping.host?.numbers.contains(port) == true && mapping.host != mapping.container
+                && !isLeftToIngress
+        }
+    }
+
+    private func domainPort(_ ports: [PortMapping], _ domain: MartletOptions.Domain) throws
+        -> UInt16
+    {
+        if let port = service.options.port { return port }
+        let tcp = ports.filter { !$0.container.isUDP }
+        if let web = tcp.first(where: { $0.host?.span == "80" }) {
+            return web.container.numbers.lowerBound
+        }
+        let numbers = Set(
+            tcp.flatMap { [$0.container.numbers.lowerBound, $0.container.numbers.upperBound] }
+        ).sorted()
+        guard numbers.count <= 1 else {
+            throw fail(
+                "it has the ports \(numbers.map { "\($0)" }.joined(separator: ", ")); set 'port' in 'x-martlet' to the one that serves '\(domain.rule)'",
+                at: domain.place)
+        }
+        if numbers.isEmpty {
+            note(
+                "its domains lead to its port 80; for another, set 'port' in 'x-martlet'",
+                node["x-martlet"] ?? node)
+        }
+        return numbers.first ?? 80
+    }
+
+    /// Connections to a container cannot be counted, so each stop takes the whole of `Drain=`.
+    private func addSection(_ section: String, name: String?, port: UInt16?, check: String) {
+        if let name { add(section, "Name", name, node) }
+        add(section, "Port", port.map { "\($0)" } ?? "none", node)
+        add(section, "Check", check, node)
+        if check == "tcp" { add(section, "CheckInterval", "1s", node) }
+        add(section, "Drain", "1s", node)
+    }
+}

@@ -1,0 +1,201 @@
+internal import Base
+internal import Containers
+internal import UnitFiles
+
+/// The image, the command, the environment and the privileges.
+extension ServiceConverter {
+    func convertImage() throws {
+        let written = try node["image"]?.text()
+        let isSame = { (name: String) in
+            written.map { ServiceConverter.tagged($0) == ServiceConverter.tagged(name) } == true
+        }
+        // A service may run the image that another one builds.
+        let build =
+            project.builds.first { $0.service == service.name }
+            ?? project.builds.first { isSame($0.image ?? "\(project.dockerName)-\($0.service)") }
+        let built = build.map {
+            context.inputs.images[$0.service] ?? $0.image
+                ?? "localhost/\(project.name)-\($0.service.lowercased())"
+        }
+        guard let image = built ?? written else {
+            throw fail("it needs 'image' or 'build'", at: node.place)
+        }
+        let origin = node["image"] ?? node
+        guard image.isWord(with: "._-/:@[]"), !image.hasSuffix(":") else {
+            throw fail(
+                "invalid image '\(image)': expected [REGISTRY/]NAME[:TAG]; is a variable not set?",
+                at: origin.place)
+        }
+        // Quadlet would take these endings for the names of its own files.
+        let needsTag = [".image", ".build"].contains(where: image.hasSuffix)
+        add("Container", "Image", needsTag ? ServiceConverter.tagged(image) : image, origin)
+        switch try node["pull_policy"]?.text() {
+        case nil, "missing", "if_not_present", "build": break
+        case "never": if build == nil { add("Container", "Pull", "never", origin) }
+        default:
+            ignore(["pull_policy"], of: node, "an image's digest stays until the service changes")
+        }
+    }
+
+    private static func tagged(_ image: String) -> String {
+        let reference = ImageReference(image)
+        return reference.tag == nil && reference.digest == nil
+            ? reference.full + ":latest" : reference.full
+    }
+
+    func convertProcess() throws {
+        if let entrypoint = node["entrypoint"] {
+            let words = try entrypoint.items().map { try $0.text() }
+            add(
+                "Container", "Entrypoint", ServiceConverter.array(words.isEmpty ? [""] : words),
+                entrypoint)
+        }
+        if let command = node["command"], try !command.items().isEmpty {
+            let words = try command.items().map { UnitText.word(try $0.text()) }
+            add("Container", "Exec", words.joined(separator: " "), command)
+        }
+        try assign("Environment", from: node["environment"], keepsNull: false)
+        try assign("Label", from: node["labels"], keepsNull: true)
+        try assign("Annotation", from: node["annotations"], keepsNull: true)
+        try set("User", or: "--user", from: "user")
+        try set("GroupAdd", or: "--group-add", from: "group_add")
+        try set("WorkingDir", or: "--workdir", from: "working_dir")
+        try set("StopSignal", or: "--stop-signal", from: "stop_signal")
+        if try node.flag("init") { add("Container", "RunInit", "true", node) }
+        try convertTerminal()
+        try convertStopTimeout()
+        try convertLogging()
+    }
+
+    /// A JSON array, which is how podman takes a list of words in one value.
+    static func array(_ words: [String]) -> String {
+        UnitText.literal(JSON.array(words.map { .string($0) }).line)
+    }
+
+    private func assign(_ key: String, from map: Node?, keepsNull: Bool) throws {
+        for (name, value) in try map?.entries().sorted(by: { $0.key < $1.key }) ?? []
+        where keepsNull || !value.isNull {
+            guard !name.trimmed.isEmpty, !name.utf8.contains(UInt8(ascii: "=")) else {
+                throw fail(
+                    "invalid name '\(name)' in '\(map?.key ?? "")': expected NAME=VALUE",
+                    at: value.place)
+            }
+            add(
+                "Container", key, UnitText.word("\(name)=\(value.isNull ? "" : try value.text())"),
+                value)
+        }
+    }
+
+    private func convertTerminal() throws {
+        guard !service.isJob else {
+            return ignore(["tty", "stdin_open"], of: node, "a job has no terminal")
+        }
+        if try node.flag("tty") { pass("--tty", node) }
+        if try node.flag("stdin_open") { pass("--interactive", node) }
+    }
+
+    private func convertStopTimeout() throws {
+        guard let period = node["stop_grace_period"] else { return }
+        let seconds = (try period.milliseconds() + 999) / 1_000
+        add("Container", "StopTimeout", "\(seconds)", period)
+        add("Service", "TimeoutStopSec", "\(seconds + 30)", period)
+    }
+
+    private func convertLogging() throws {
+        guard let logging = node["logging"] else { return }
+        try logging.allow(["driver", "options"])
+        let driver = try logging["driver"]?.text()
+        if driver == "none" { return add("Container", "LogDriver", "none", logging) }
+        if driver != "journald" || logging["options"] != nil {
+            ignore(["logging"], of: node, "output goes to the journal, which limits its own size")
+        }
+    }
+
+    /// `post_start` and `pre_stop` run in the container.
+    func convertHooks(of name: UnitName) throws {
+        let container = "\(project.name)_\(service.label)\(name.isTemplate ? "-%i" : "")"
+        for (key, option) in [("post_start", "ExecStartPost"), ("pre_stop", "ExecStop")] {
+            for hook in try node.items(key) {
+                guard !service.isJob else {
+                    throw fail("a job cannot have '\(key)'; put it into 'command'", at: hook.place)
+                }
+                let (flags, command) = try hookWords(hook)
+                let words =
+                    flags.map(UnitText.word) + [container]
+                    + command.map { $0 == ";" ? "\\;" : UnitText.word($0) }
+                add("Service", option, "/usr/bin/podman exec " + words.joined(separator: " "), hook)
+            }
+        }
+    }
+
+    private func hookWords(_ hook: Node) throws -> (flags: [String], command: [String]) {
+        try hook.allow(["command", "user", "privileged", "working_dir", "environment"])
+        var flags = try hook.flag("privileged") ? ["--privileged"] : []
+        for (key, flag) in [("user", "--user"), ("working_dir", "--workdir")] {
+            if let value = hook[key] { flags.append("\(flag)=\(try value.text())") }
+        }
+        for (name, value) in try hook.entries("environment") where !value.isNull {
+            flags.append("--env=\(name)=\(try value.text())")
+        }
+        let command = try hook.items("command").map { try $0.text() }
+        guard !command.isEmpty else { throw fail("'\(hook.key)' needs 'command'", at: hook.place) }
+        return (flags, command)
+    }
+
+    // MARK: Privileges
+
+    func convertSecurity() throws {
+        if try node.flag("privileged") { pass("--privileged", node) }
+        if try node.flag("read_only") { add("Container", "ReadOnly", "true", node) }
+        let added = try node.items("cap_add").map { try $0.text() }
+        for item in try node.items("cap_drop") where !added.contains(try item.text()) {
+            set("DropCapability", or: "--cap-drop", try item.text(), item)
+        }
+        try set("AddCapability", or: "--cap-add", from: "cap_add")
+        try set("AddDevice", or: "--device", from: "devices")
+        for rule in try node.items("device_cgroup_rules") {
+            pass("--device-cgroup-rule=\(try rule.text())", rule)
+        }
+        for option in try node.items("security_opt") { try convertSecurityOption(option) }
+        for (name, value) in try node.entries("sysctls").sorted(by: { $0.key < $1.key }) {
+            set("Sysctl", or: "--sysctl", "\(name)=\(try value.text())", value)
+        }
+        for (key, flag) in [
+            ("userns_mode", "--userns"), ("uts", "--uts"), ("cgroup", "--cgroupns"),
+        ] {
+            if let value = node[key], try !value.text().isEmpty {
+                pass("\(flag)=\(try value.text())", value)
+            }
+        }
+        if let runtime = node["runtime"], !["runc", "crun", "nvidia"].contains(try runtime.text()) {
+            throw fail(
+                "the runtime '\(try runtime.text())' is not on the machines; remove 'runtime'",
+                at: runtime.place)
+        }
+    }
+
+    private func convertSecurityOption(_ option: Node) throws {
+        let text = try option.text()
+        let name = text.unicodeScalars.prefix { !$0.isOne(of: ":=") }.string
+        let value = text.unicodeScalars.dropFirst(name.unicodeScalars.count + 1).string
+        switch (name, value) {
+        case ("no-new-privileges", ""), ("no-new-privileges", "true"):
+            add("Container", "NoNewPrivileges", "true", option)
+        case ("no-new-privileges", "false"): break
+        case ("seccomp", "unconfined"), ("apparmor", "unconfined"), ("label", "disable"):
+            pass("--security-opt=\(name)=\(value)", option)
+        case ("systempaths", "unconfined"): add("Container", "Unmask", "ALL", option)
+        case ("seccomp", _) where Path.isAbsolute(value):
+            set("SeccompProfile", or: "--security-opt=seccomp", value, option)
+        case ("seccomp", _):
+            throw fail(
+                "the seccomp profile '\(value)' is not on the machines; install it there and give its absolute path",
+                at: option.place)
+        case ("apparmor", _), ("label", _):
+            warn("'\(text)' has no effect: the machines have neither AppArmor nor SELinux", option)
+        default:
+            throw option.invalid(
+                expected: "no-new-privileges, seccomp, apparmor, label or systempaths")
+        }
+    }
+}

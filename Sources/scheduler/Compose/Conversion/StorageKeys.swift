@@ -1,0 +1,274 @@
+internal import Containers
+internal import UnitFiles
+
+/// `volumes`, `tmpfs`, `secrets` and `configs`.
+extension ServiceConverter {
+    /// What is below these is the machine's own, and no application's data.
+    private static let volatilePaths = [
+        "/run", "/var/run", "/dev", "/proc", "/sys", "/tmp", "/etc/localtime",
+    ]
+    private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
+    /// Images that keep their data in a volume without a name, unless one is mounted.
+    private static let databases = [
+        "postgres", "postgis", "mysql", "mariadb", "mongo", "influxdb", "couchdb",
+    ]
+
+    func convertMounts() throws {
+        let mounts = context.mounts[service.name] ?? []
+        for mount in mounts {
+            switch mount.source {
+            case .volume(let name): try convert(mount, volume: name)
+            case .anonymous(let name):
+                let whole = name + (service.replicas > 1 && !service.isGlobal ? "-%i" : "-1")
+                note(
+                    "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'",
+                    mount.node)
+                try addVolume(whole, mount)
+            case .local(let path, let volume): try convert(mount, local: path, volume: volume)
+            case .host(let path): try convert(mount, host: path)
+            case .tmpfs: try convert(tmpfs: mount)
+            case .image(let image):
+                addMount(
+                    ["type=image", "source=\(image)"], mount,
+                    subpath: mount.node["image"]?["subpath"]?.scalar)
+            }
+        }
+        try set("Tmpfs", or: "--tmpfs", from: "tmpfs")
+        let image = Path.name(ImageReference(node["image"]?.scalar ?? "").repository)
+        let hasVolume = mounts.contains {
+            !$0.isReadOnly && !$0.target.hasPrefix("/docker-entrypoint")
+        }
+        if ServiceConverter.databases.contains(image), !hasVolume, !service.isJob,
+            node["tmpfs"] == nil, node["entrypoint"] == nil
+        {
+            warn(
+                "it has no volume, so its data is lost whenever it restarts; add one to 'volumes'",
+                node)
+        }
+    }
+
+    /// `source` is in the syntax of unit files.
+    private func addVolume(_ source: String, _ mount: Mount, options more: [String] = []) throws {
+        let options =
+            try (mount.isReadOnly ? ["ro"] : [])
+            + (mount.node["volume"]?.flag("nocopy") == true ? ["nocopy"] : []) + more
+        let ending = options.isEmpty ? "" : ":" + options.joined(separator: ",")
+        add(
+            "Container", "Volume", "\(source):\(UnitText.literal(mount.target))\(ending)",
+            mount.node)
+    }
+
+    private func addMount(_ fields: [String], _ mount: Mount, subpath: String?) {
+        let all =
+            fields + ["destination=\(mount.target)"] + (subpath.map { ["subpath=\($0)"] } ?? [])
+        add("Container", "Mount", UnitText.word(all.joined(separator: ",")), mount.node)
+    }
+
+    private func convert(_ mount: Mount, volume name: String) throws {
+        hasSharedData = true
+        if let definition = mount.definition { try prepare(name, definition) }
+        ignore(["labels"], of: mount.node["volume"], "volumes have no labels")
+        guard let subpath = try mount.node["volume"]?["subpath"]?.text() else {
+            return try addVolume(name, mount)
+        }
+        addMount(
+            ["type=volume", "source=\(name)"] + (mount.isReadOnly ? ["ro=true"] : []), mount,
+            subpath: subpath)
+    }
+
+    private func prepare(_ volume: String, _ definition: Node) throws {
+        ignore(["labels"], of: definition, "volumes have no labels")
+        if try definition.isExternal() {
+            guard !externalVolumes.contains(volume) else { return }
+            externalVolumes.append(volume)
+            note("it starts only where the external volume '\(volume)' exists", definition)
+            // Without this check, podman would create the volume and the service would start empty.
+            return run(
+                "ExecStartPre",
+                ["/usr/bin/podman", "volume", "inspect", "--format={{.Name}}", volume], definition)
+        }
+        let options = try definition.entries("driver_opts").map {
+            "--opt=\($0.key)=\(try $0.value.text())"
+        }
+        guard !options.isEmpty else { return }
+        run(
+            "ExecStartPre",
+            ["/usr/bin/podman", "volume", "create", "--ignore"] + options.sorted() + [volume],
+            definition)
+        if let type = definition["driver_opts"]?["type"], type.scalar != "tmpfs" {
+            warn(
+                "the volume '\(volume)' needs machines that can mount '\(try type.text())'; Martlet's image has neither NFS nor CIFS",
+                type)
+        }
+    }
+
+    private func convert(tmpfs mount: Mount) throws {
+        let details = mount.node["tmpfs"]
+        let options = [
+            mount.isReadOnly ? "ro" : nil, try details?["size"].map { "size=\(try $0.bytes())" },
+            try details?["mode"].map { "mode=\(String(try $0.mode(), radix: 8))" },
+        ].compactMap { $0 }
+        let ending = options.isEmpty ? "" : ":" + options.joined(separator: ",")
+        set("Tmpfs", or: "--tmpfs", mount.target + ending, mount.node)
+    }
+
+    // MARK: Paths of the workstation
+
+    private func convert(_ mount: Mount, local path: String, volume: String) throws {
+        switch context.bindMounts[path] {
+        case .nothing: break
+        case .files: try attach(path, mount)
+        case .volume:
+            hasSharedData = true
+            try addVolume(volume, mount)
+        case .dataFile:
+            hasSharedData = true
+            // The directory is root's alone, so the file can be open to whichever user the container has.
+            let (file, mode) = (
+                "/var/lib/\(volume)/data", Path.name(path) == "acme.json" ? "600" : "666"
+            )
+            add("Service", "StateDirectory", volume, mount.node)
+            add("Service", "StateDirectoryMode", "0700", mount.node)
+            run(
+                "ExecStartPre",
+                ["/bin/sh", "-c", "test -e \(file) || install -m \(mode) /dev/null \(file)"],
+                mount.node)
+            try addVolume(file, mount)
+        }
+    }
+
+    private func attach(_ path: String, _ mount: Mount) throws {
+        let (tree, name) = (
+            try FileTree(path, project.workstation, at: mount.node.place),
+            context.bindMounts.shown(path)
+        )
+        if tree.isTooLarge,
+            project.builds.contains(where: { $0.service == service.name && $0.context == path })
+        {
+            return warn(
+                "'\(name)' is larger than \(FileMount.limit >> 10) KiB and is not mounted; the service has what its build copies from there",
+                mount.node)
+        }
+        guard !tree.isTooLarge else {
+            throw fail(
+                "'\(name)' is larger than the \(FileMount.limit >> 10) KiB that can travel with a unit; copy it into "
+                    + "the image with 'build', or use a named volume if it is data",
+                at: mount.node.place)
+        }
+        for skipped in tree.skipped {
+            warn(
+                "'\(context.bindMounts.shown(skipped))' is not sent, because it is neither a file nor a folder",
+                mount.node)
+        }
+        guard let top = tree.files.first else { return }
+        try attach(
+            FileMount(target: mount.target, files: tree.files, isReadOnly: mount.isReadOnly),
+            mount.node)
+        guard !mount.isReadOnly else { return }
+        let text =
+            "'\(name)' is sent with the unit, and what the container writes there is lost when it restarts"
+        guard top.content == nil else { return note(text, mount.node) }
+        warn(text + "; use a named volume if it is data, or else add ':ro'", mount.node)
+    }
+
+    private func attach(_ mount: FileMount, _ origin: Node) throws {
+        guard FileMount.isTarget(mount.target) else {
+            throw fail(
+                "invalid target '\(mount.target)': expected \(FileMount.targetSyntax)",
+                at: origin.place)
+        }
+        files.append((mount, origin.place))
+    }
+
+    // MARK: Paths of the machine
+
+    private static func isVolatile(_ path: String) -> Bool {
+        path.hasSuffix(".sock") || volatilePaths.contains { Path.contains($0, path) }
+    }
+
+    private func convert(_ mount: Mount, host path: String) throws {
+        guard path != "/etc/timezone" else {
+            return warn(
+                "'\(path)' is not mounted, because the machines do not have it; set TZ in 'environment'",
+                mount.node)
+        }
+        let propagation = try mount.node["bind"]?["propagation"]?.choice([
+            "shared", "slave", "private", "rshared", "rslave", "rprivate",
+        ])
+        try addVolume(UnitText.literal(path), mount, options: propagation.map { [$0] } ?? [])
+        if ["/var/run/docker.sock", "/run/docker.sock"].contains(path) {
+            for key in ["Wants", "After"] { add("Unit", key, "docker.socket", mount.node) }
+            warn(
+                "Docker's socket shows only the containers of the machine that runs the service",
+                mount.node)
+        }
+        let isSystem = ServiceConverter.systemPaths.contains { Path.contains($0, path) }
+        let isVolatile = ServiceConverter.isVolatile(path)
+        if try mount.node["bind"]?.flag("create_host_path") == true,
+            !BindMounts.looksLikeFile(path),
+            !mount.isReadOnly || !isSystem, !isVolatile || Path.contains("/tmp", path)
+        {
+            // Docker creates a missing folder, and podman does not.
+            run(
+                "ExecStartPre", ["/bin/sh", "-c", "test -e \"$0\" || mkdir -p \"$0\"", path],
+                mount.node)
+        }
+        if !isVolatile { keep(withHostPath: path, mount) }
+    }
+
+    private func keep(withHostPath path: String, _ mount: Mount) {
+        let isShared = project.active.contains { other in
+            other.name != service.name && !other.isGlobal
+                && context.mounts[other.name, default: []].contains { theirs in
+                    guard case .host(let other) = theirs.source, path != "/", other != "/" else {
+                        return false
+                    }
+                    return Path.overlap(path, other) && !(mount.isReadOnly && theirs.isReadOnly)
+                }
+        }
+        let stays =
+            (isShared || !mount.isReadOnly) && !service.isGlobal
+            && !service.options.isOn("Ephemeral")
+        note(
+            "'\(path)' is a path of the machine that runs it"
+                + (stays ? ", so it stays on its first machine" : ""), mount.node)
+        guard stays else { return }
+        if !unit.lines.contains(where: { $0.text == "Sticky=yes" }) {
+            add("X-Martlet", "Sticky", "yes", mount.node)
+        }
+        if isShared {
+            add("Service", "StateDirectory", VolumeNames.hostPaths(in: project), mount.node)
+        }
+        hasSharedData = true
+    }
+
+    // MARK: Secrets and configs
+
+    func convertSecretsAndConfigs() throws {
+        for reference in try node.items("secrets") + node.items("configs") {
+            let source = try FileSource(reference, in: project)
+            let written = try reference["target"]?.text() ?? reference.text("source")
+            let isSecret = reference.key == "secrets"
+            let target = try Mount.checked(
+                Path.resolve(written, in: isSecret ? "/run/secrets" : "/"), reference)
+            guard !isSecret,
+                let content = try source.content(limit: FileMount.limit, project.workstation)
+            else {
+                let stored = context.inputs.secrets[source.name] ?? source.name
+                let word =
+                    "\(stored):\(Path.parent(target) == "/run/secrets" && Path.name(target).isWord(with: "_.-") ? Path.name(target) : target)"
+                    .replacing("%", with: "%%")
+                add("X-Martlet", "Secret", UnitText.isPlain(word) ? word : "\"\(word)\"", reference)
+                ignore(
+                    ["uid", "gid", "mode"], of: reference,
+                    "every user of the container can read a secret")
+                continue
+            }
+            let file = AttachedFile(
+                path: "", content: content, mode: try reference["mode"]?.mode() ?? 0o444,
+                owner: try reference["uid"].map { UInt32(try $0.integer()) },
+                group: try reference["gid"].map { UInt32(try $0.integer()) })
+            try attach(FileMount(target: target, files: [file], isReadOnly: true), reference)
+        }
+    }
+}

@@ -1,0 +1,20 @@
+/// The limits of this target.
+package enum Limits {
+    /// Bytes of a Compose file or an environment file.
+    package static let file = 4 << 20
+    /// How often one project may load a Compose file.
+    static let files = 128
+    static let services = 256
+    /// Levels of `extends`, `include`, `${…}` within `${…}`, and folders in a bind mount.
+    static let depth = 32
+    /// Bytes that the variables of one project may expand to.
+    static let interpolated = 16 << 20
+    /// Mounts, ports, secrets or configs of one service.
+    static let list = 256
+    /// Bytes of a secret.
+    static let secret = 256 << 10
+    /// Bytes of a project's or a service's name, which is a label in DNS.
+    static let name = 63
+    /// Characters of a message.
+    static let message = 600
+}

@@ -1,0 +1,112 @@
+internal import Base
+internal import UnitFiles
+
+/// A service's `x-martlet`: its domains, its schedule, and options for its unit.
+struct MartletOptions {
+    struct Domain {
+        /// `HOST[/PATH]`
+        var rule: String
+        var port: UInt16?
+        var place: Place
+    }
+
+    /// A line of the unit, in the syntax of unit files.
+    struct Option {
+        var section: String
+        var key: String
+        var value: String
+        var place: Place
+    }
+
+    private(set) var domains: [Domain] = []
+    /// The container's port, for the service's check and for domains that name none.
+    private(set) var port: UInt16?
+    private(set) var options: [Option] = []
+
+    private static let sections = ["Unit", "Container", "Service", "X-Service", "X-Martlet"]
+    /// Options that the Compose file has another way to set.
+    private static let reserved = [
+        "X-Martlet.Count": "set 'replicas' in 'deploy'",
+        "X-Martlet.File": "use 'configs' or 'volumes'",
+        "X-Martlet.Image": "set 'image'",
+        "X-Martlet.Namespace": "it is the project's name",
+        "Container.ContainerName": "set 'container_name'",
+        "Service.ExecStart": "set 'command'",
+    ]
+
+    init(_ node: Node?) throws {
+        let names = SchedulingOption.all.map(\.name)
+        for (key, value) in try node?.entries() ?? [] {
+            let matching = { (known: [String]) in
+                known.first { $0.lowercased() == key.lowercased() }
+            }
+            if key == "domains" {
+                domains = try (value.scalar == nil ? value.items() : [value]).map(
+                    MartletOptions.domain)
+            } else if key == "port" {
+                port = UInt16(try value.integer(1...65_535))
+            } else if let section = matching(MartletOptions.sections) {
+                for (key, value) in try value.entries() { try add(section, key, value) }
+            } else if let name = matching(names) {
+                try add("X-Martlet", name, value)
+            } else {
+                let known = ["domains", "port", "schedule"] + MartletOptions.sections + names
+                let advice = Suggestion.question(key, among: known)
+                throw value.error(
+                    "unknown key '\(key)' in 'x-martlet'"
+                        + (advice.isEmpty
+                            ? "; expected domains, port, schedule, an option of [X-Martlet] or a section"
+                            : advice))
+            }
+        }
+    }
+
+    private static func domain(_ node: Node) throws -> Domain {
+        if node.scalar == nil { try node.allow(["domain", "port"]) }
+        let rule = try node.scalar ?? node.text("domain")
+        let isOneWord = rule.unicodeScalars.allSatisfy { $0 > " " && !$0.isOne(of: "\\\"") }
+        guard isOneWord, !rule.isEmpty, !rule.fields("/")[0].contains(":") else {
+            throw node.error(
+                "invalid domain '\(rule)': expected HOST or HOST/PATH; for a port, write {domain: HOST, port: PORT}"
+            )
+        }
+        let port = try node["port"].map { UInt16(try $0.integer(1...65_535)) }
+        return Domain(rule: rule, port: port, place: node.place)
+    }
+
+    private mutating func add(_ section: String, _ key: String, _ node: Node) throws {
+        if let remedy = MartletOptions.reserved["\(section).\(key)"] {
+            throw node.error("'\(key)' cannot be set in 'x-martlet': \(remedy)")
+        }
+        guard key.isWord(with: "._-") else {
+            throw node.error("invalid option '\(key)' in 'x-martlet'")
+        }
+        for item in node.list ?? [node] {
+            var value = try item.text().trimmed
+            guard !value.unicodeScalars.contains(where: { $0 < " " }),
+                value.unicodeScalars.last != "\\"
+            else {
+                throw item.invalid(expected: "one line, without a final backslash")
+            }
+            if section == "X-Martlet" { value = try MartletOptions.translated(key, value, item) }
+            options.append(Option(section: section, key: key, value: value, place: item.place))
+        }
+    }
+
+    private static func translated(_ key: String, _ value: String, _ node: Node) throws -> String {
+        if key == "Update", value.contains("revert") {
+            throw node.error(
+                "'revert' cannot be set in 'x-martlet': a failed update reverts the whole project")
+        }
+        if key == "Schedule" { return CronSchedule(cron: value)?.calendar ?? value }
+        return ["true": "yes", "false": "no"][value] ?? value
+    }
+
+    /// The last value of an option of `[X-Martlet]`.
+    func value(_ key: String) -> String? {
+        options.last { $0.section == "X-Martlet" && $0.key == key }?.value
+    }
+
+    func isOn(_ key: String) -> Bool { value(key)?.lowercased() == "yes" }
+    var isScheduled: Bool { value("Schedule")?.isEmpty == false }
+}
