@@ -36,15 +36,17 @@ final class TraceOrigin {
             machine = name
             return
         }
-        let unit = try session.unitName(name).description
-        guard
-            let place = view.currentLocations(unit).first(where: { $0.report?.active == "active" })
-        else {
+        let named = try UnitLookup.name(name, session, in: view)
+        let running = UnitLookup.instances(of: named, in: view).flatMap { instance in
+            view.currentLocations(instance.description).filter { $0.report?.active == "active" }
+                .map { (machine: $0.machine, unit: instance.description) }
+        }
+        guard let place = running.first else {
             throw .failed(
                 "'\(name.printable)' is neither a machine nor a running unit. Try 'martlet unit list'"
             )
         }
-        (machine, self.unit) = (place.machine, unit)
+        (machine, self.unit) = (place.machine, place.unit)
     }
 
     func run(on target: String, _ words: [String]) -> (isSuccess: Bool, text: String)? {

@@ -33,9 +33,6 @@ package struct EventsVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let name = try unit.map { (unit) throws(CommandError) in
-            try session.unitName(unit).description
-        }
         var events: [TimelineEvent] = []
         var keys: Set<[UInt8]> = []
         let add = { (pair: KeyValue) in
@@ -44,6 +41,11 @@ package struct EventsVerb: Verb {
             events.append(event)
         }
         try session.scan(Timeline.prefix, "read the timeline", each: add)
+        let name = try unit.map { (unit) throws(CommandError) in
+            try UnitLookup.name(unit, session) {
+                !Timeline.select(events, machine: nil, unit: $0.description).isEmpty
+            }.description
+        }
         let entries = {
             Timeline.entries(
                 Timeline.select(events, machine: machine, unit: name), isFolded: !session.isJSON)

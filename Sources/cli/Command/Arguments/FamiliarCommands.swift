@@ -117,6 +117,11 @@ enum FamiliarCommands {
         case ("--rev", _): "Use --revision"
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
         case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
+        case ("--restart", "martlet run"): "Instances are always restarted"
+        case ("--rm", "martlet run"): "A container is always removed when its unit stops"
+        case ("-i", "martlet run"), ("-t", "martlet run"), ("-it", "martlet run"):
+            "Instances run in the background; use 'martlet unit exec' for a shell"
+        case ("--replicas", "martlet run"): "Use --count"
         default: nil
         }
     }

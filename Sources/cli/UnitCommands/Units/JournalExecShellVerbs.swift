@@ -40,6 +40,9 @@ package struct UnitJournalVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try session.clusterSnapshot(with: [.jobs])
         let name = try session.resolveUnit(unit, view)
+        if lines > Tickets.Limits.lines {
+            session.note("showing at most \(Tickets.Limits.lines) lines from each machine")
+        }
         let ticket = CallTicket(lines: lines, follow: follow, json: session.isJSON)
         let reader = JournalReader(try OperationRunner(session).caller(), name, ticket) { text in
             let shown =
@@ -119,8 +122,11 @@ package struct UnitExecVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try session.clusterSnapshot()
-        let name = try session.resolveUnit(unit, view)
-        guard !name.isTemplate else { throw .failed(name.adviceToNameInstance) }
+        let named = try session.resolveUnit(unit, view)
+        let instances = UnitLookup.instances(of: named, in: view)
+        guard instances.count == 1, let name = instances.first else {
+            throw .failed(named.adviceToNameInstance)
+        }
         let running = view.currentLocations(name.description).filter {
             $0.report?.active == "active"
         }

@@ -87,6 +87,9 @@ extension CommandContext {
                 ? try Descriptor.readAll(from: 0, name: "standard input")
                 : try Descriptor.readAll(path: path)
         }
+        for (path, bytes) in zip(paths, files) where ForeignFile(bytes) == .compose {
+            throw ForeignFile.compose.refusal(of: path)
+        }
         let results = Manifests.units(fromFiles: files)
         var lines: [String] = []
         for (path, imported) in zip(paths, results) {
@@ -211,7 +214,7 @@ package struct UnitExportKubernetesVerb: Verb {
         }
         var chosen: [Manifests.Unit] = []
         for word in units {
-            let name = try session.unitName(word)
+            let name = try UnitLookup.name(word, session) { known[$0.description] != nil }
             // A Pod's containers come with it.
             let family = known.keys.sorted().filter {
                 $0 == name.description || $0.hasPrefix("\(name.prefix)_")

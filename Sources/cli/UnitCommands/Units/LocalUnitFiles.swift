@@ -56,8 +56,12 @@ extension CommandContext {
         let units = names.sorted().filter { name in
             name.hasSuffix(Quadlet.suffix) || UnitName.kinds.contains { name.hasSuffix("." + $0) }
         }
-        guard !units.isEmpty else { throw .failed("no unit files found in '\(path)'") }
-        return units.map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
+        let folder = path.hasSuffix("/") ? path : path + "/"
+        guard !units.isEmpty else {
+            for name in names.sorted() { try ForeignFile.refuse(at: folder + name) }
+            throw .failed("no unit files found in '\(path)'")
+        }
+        return units.map { folder + $0 }
     }
 }
 
@@ -76,7 +80,9 @@ extension LocalUnitFile {
         try attachFiles(in: path.lastIndex(of: "/").map { String(path[..<$0]) } ?? ".")
         var faults: [UnitFault] = []
         _ = UnitSpec(UnitFile(text), of: name, &faults)
-        guard faults.isEmpty else { throw invalid(faults) }
+        guard faults.isEmpty else {
+            throw ForeignFile(Array(text.utf8))?.refusal(of: path) ?? invalid(faults)
+        }
     }
 
     /// Makes the files that the unit names part of its text. Relative ones are in `folder`.

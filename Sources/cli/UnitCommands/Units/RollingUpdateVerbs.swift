@@ -82,7 +82,7 @@ package struct UnitUpdateVerb: Verb {
         guard !(resumes && pause) else {
             throw .usage("--resume and --pause are mutually exclusive")
         }
-        let name = try session.unitName(unit)
+        let name = try UnitLookup.storedName(unit, session)
         // An instance would be told that Count= is invalid in its template's file.
         _ = try session.requireStoredUnit(name)
         let draft = try file.map { path throws(CommandError) in try LocalUnitFile(path, as: name) }
@@ -115,7 +115,7 @@ package struct UnitRevertVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let name = try session.unitName(unit)
+        let name = try UnitLookup.storedName(unit, session)
         _ = try session.requireStoredUnit(name)
         let record = try session.rollout(of: name)
         let edit = try planned { () throws(PlanRefusal) in try UnitEdit.revert(name, record) }

@@ -66,3 +66,16 @@ extension CommandContext {
         return changes
     }
 }
+
+extension UnitLookup {
+    /// Looks among the stored unit files. One that the user may not read does not count.
+    static func storedName(_ word: String, _ session: CommandContext) throws(CommandError)
+        -> UnitName
+    {
+        try name(word, session) { (name) throws(CommandError) in
+            let key = SystemKeys.units + Array(name.description.utf8)
+            guard try session.mayRead(key, "read unit '\(name)'") else { return false }
+            return try session.storedUnit(name) != nil
+        }
+    }
+}

@@ -23,7 +23,8 @@ package struct UnitVerifyVerb: Verb {
             more: """
                 If systemd is installed, this also runs 'systemd-analyze verify'. An executable \
                 that is missing on this machine is not an error, because it is only needed where \
-                the unit runs. A missing podman is reported as a note, because all units from \
+                the unit runs. A deprecated setting that systemd still applies is a warning. A \
+                missing podman is reported as a note, because all units from \
                 'martlet unit import' need it.
                 """)
     }
@@ -34,8 +35,12 @@ package struct UnitVerifyVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         var isValid = true
         for draft in try session.localUnitFiles(paths) {
-            let warnings = try session.admit(draft)
-            let problems = try SystemdAnalyzer(session).problems(of: draft)
+            let warnings = try session.admit(draft).map(\.description)
+            let messages = try SystemdAnalyzer(session).messages(about: draft)
+            let notices = messages.filter(SystemdAnalyzer.isNotice).prefix(Limits.verifyMessages)
+            let problems = messages.filter { !SystemdAnalyzer.isNotice($0) }
+                .prefix(Limits.verifyMessages)
+            for notice in notices { session.note("warning: \(draft.path): \(notice.printable)") }
             isValid = isValid && problems.isEmpty
             let missing = draft.podman.flatMap { Descriptor.exists($0) ? nil : $0 }
             session.print(
@@ -44,7 +49,7 @@ package struct UnitVerifyVerb: Verb {
                     ("valid", .bool(problems.isEmpty)),
                     ("complaints", .array(problems.map { .string($0) })),
                     ("errors", .array(problems.map { .string($0) })),
-                    ("warnings", .array(warnings.map { .string($0.description) })),
+                    ("warnings", .array((warnings + Array(notices)).map { .string($0) })),
                     ("missing", .array(missing.map { [.string($0)] } ?? [])),
                 ]),
                 or: problems.isEmpty
@@ -65,8 +70,15 @@ private struct SystemdAnalyzer {
 
     init(_ session: CommandContext) { self.session = session }
 
-    /// The problems that systemd reports; empty if systemd is not installed.
-    func problems(of draft: LocalUnitFile) throws(CommandError) -> [String] {
+    /// Whether systemd only advises against a setting, and still applies it.
+    static func isNotice(_ message: String) -> Bool {
+        let text = message.lowercased()
+        return ["please use", "please update", "is not safe!"].contains { text.contains($0) }
+            && !text.contains("ignor")
+    }
+
+    /// What systemd reports; empty if systemd is not installed.
+    func messages(about draft: LocalUnitFile) throws(CommandError) -> [String] {
         guard Descriptor.exists(SystemdAnalyzer.program) else { return [] }
         var text = draft.text
         if Quadlet(UnitFile(text), of: draft.name) != nil {
@@ -92,7 +104,7 @@ private struct SystemdAnalyzer {
         let lines = printed.split(separator: "\n").map(String.init).filter {
             $0.contains(name.description) && !$0.contains(" is not executable: No such file")
         }
-        return lines.prefix(Limits.verifyMessages).map { SystemdAnalyzer.short($0, file) }
+        return lines.map { SystemdAnalyzer.short($0, file) }
     }
 
     /// "/tmp/…/web.service:3: Unknown key" → "line 3: Unknown key"

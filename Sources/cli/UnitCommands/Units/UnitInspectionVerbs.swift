@@ -111,7 +111,7 @@ package struct UnitListFilesVerb: Verb {
 
 extension CommandContext {
     func resolveUnit(_ unit: String, _ view: ClusterView) throws(CommandError) -> UnitName {
-        let name = try unitName(unit)
+        let name = try UnitLookup.name(unit, self, in: view)
         try CommandError.mapping(view.requireUnit(name))
         return name
     }

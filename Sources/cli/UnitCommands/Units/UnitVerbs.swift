@@ -29,7 +29,8 @@ package struct UnitArguments: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
             "Unit names, such as 'web.service' or 'web@1.service', or paths of unit files. "
-                + "The suffix '.service' is optional. The Quadlet file 'web.container' is 'web.service'.",
+                + "The suffix '.service' is optional, and 'web' means 'web@.service' if there is no "
+                + "'web.service'. The Quadlet file 'web.container' is 'web.service'.",
             valueName: "unit"))
     package var units: [String] = []
     package init() {}
@@ -40,7 +41,12 @@ package struct UnitArguments: ParsableArguments {
         var named: [(UnitName, String)] = []
         var seen: Set<UnitName> = []
         for word in units {
-            let unit = try session.unitFile(word)
+            var unit = try session.unitFile(word)
+            if !word.contains("/"), !Descriptor.exists(unit.path),
+                try UnitLookup.storedName(word, session) != unit.name
+            {
+                unit = try session.unitFile(word + "@")
+            }
             if seen.insert(unit.name).inserted { named.append(unit) }
         }
         return named
@@ -51,6 +57,7 @@ extension CommandContext {
     /// The unit name and local path for an argument. The file's `Namespace=` applies if no other
     /// namespace is given.
     func unitFile(_ word: String) throws(CommandError) -> (name: UnitName, path: String) {
+        try ForeignFile.refuse(at: word)
         let base = word.split(separator: "/").last.map(String.init) ?? word
         let plain = try CommandContext.unitName(base, of: nil)
         let path = LocalUnitFile.preferringQuadlet(
@@ -338,7 +345,7 @@ package struct UnitScaleVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let name = try session.unitName(template)
+        let name = try UnitLookup.storedName(template, session)
         guard name.isTemplate else {
             throw .usage("'\(template)' is not a template: use a name such as 'worker@.service'")
         }
