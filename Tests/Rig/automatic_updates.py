@@ -153,7 +153,7 @@ def test_an_interrupted_installation_resumes_and_is_still_verified():
     path, cut = small_bundle("10", mebibytes=24), FOLDER / "cut.update"
     cut.write_bytes(path.read_bytes()[: -(1 << 20)] + bytes(1 << 20))
     martlet("update", "install", cut, *N1, code=1)
-    assert sh("n1", "cat /var/lib/martlet/update/progress").split()[::2] == ["b", str(16 << 20)]
+    assert sh("n1", "cat /var/lib/martlet/update/progress").split()[::2] == ["b", str(18 << 20)]
     sh("n1", "echo damage | dd of=/dev/disk/by-partlabel/martlet-root-b conv=notrunc status=none")
     assert "does not hold what was written" in martlet("update", "install", path, *N1, code=1).stderr
     assert slots()[1] == ("", "empty")
