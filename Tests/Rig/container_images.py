@@ -42,9 +42,9 @@ def layer(version=""):
     return registry.root_file_system([name for name in applets if name not in ("busybox", "printenv")], files)
 
 
-def push(name, version=""):
+def push(name, version="", **settings):
     """Pushes BusyBox with all its applets as NAME:TAG, and returns the digest."""
-    return rig("outside", sys.executable, __file__, name, version).stdout.strip()
+    return rig("outside", sys.executable, __file__, name, version, json.dumps(settings)).stdout.strip()
 
 
 def serve_registry():
@@ -101,5 +101,5 @@ def aci_files(folder):
 
 if __name__ == "__main__":
     repository, tag = sys.argv[1].split(":")
-    settings = {"Env": ["PATH=/bin"], "ExposedPorts": {"80/tcp": {}}}
+    settings = {"Env": ["PATH=/bin"], "ExposedPorts": {"80/tcp": {}}, **json.loads(sys.argv[3])}
     print(registry.push(REGISTRY, repository, tag, registry.image(layer(sys.argv[2]), settings)))

@@ -6,7 +6,7 @@ import shutil
 import sys
 
 from application import SETTINGS
-from container_images import PROBE, fetch, push, save, serve_registry
+from container_images import PROBE, REGISTRY, fetch, push, save, serve_registry
 from image_nodes import main, node, rig, slow, until
 from network_checks import (
     DAEMON,
@@ -69,19 +69,14 @@ File=logo:/etc/it's 100% $A:mode=0400
 Secret=db_password.3:db_password key.new key:/etc/key
 """
 # The check passes only with the container's user, variables and working directory.
-CHECKED = f"""\
+CHECKED = """\
 [Container]
-Image={PROBE}
 User=1234
 WorkingDir=/www
 Tmpfs=/www:mode=1777
 Environment=NAME=ready
 Exec=sh -c "echo yes >ready.html; exec httpd -f -p 8000"
 StopTimeout=0
-HealthCmd=test -O "$$NAME"
-HealthInterval={{interval}}
-HealthRetries=2
-HealthOnFailure=none
 [X-Service]
 Port=none
 Check=container
@@ -202,43 +197,60 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     (FOLDER / "logo").write_bytes(bytes(range(256)))
     for name in ("db_password.3", "key", "key.new"):
         martlet("secret", "put", name, save("value", f"<{name}>"))
+    assert "invalid secret name" in martlet("secret", "put", ".webhook", FOLDER / "value", code=2).stderr
+    assert "Text=|one|" in martlet("run", PROBE, "--file", f"{FOLDER}/site:/srv", "--dry-run").stdout
     unit = save("carrier.container", CARRIER)
-    assert "is not kept" in martlet("unit", "apply", unit).stderr
+    assert "is not kept" in martlet("unit", "apply", "-f", unit).stderr
     await_page("n1", "app", "my_carrier:8000", "one")
     assert inside("/srv/*.sh; ls -d /srv/empty; touch /srv/new || echo refused") == "ran\n/srv/empty\nrefused\n"
     assert inside("md5sum <\"/etc/it's 100% \\$A\"").split()[0] == hashlib.md5(bytes(range(256))).hexdigest()
-    assert inside("ls /run/secrets; cat /run/secrets/* /etc/key") == "db_password\nkey.new\n<db_password.3><key.new><key>"
+    assert inside("ls /run/secrets") == "db_password\nkey.new\n"
+    assert inside("cat /run/secrets/* /etc/key") == "<db_password.3><key.new><key>"
     assert inside("echo changed >>/edit/index.html; cat /edit/index.html") == "onechanged\n"
 
     save("site/index.html", "two")
-    martlet("unit", "verify", unit)
     assert "+Text=|two|" in martlet("unit", "diff", unit, code=None).stdout
-    martlet("unit", "apply", unit)
+    # The old container runs on while the new image cannot be pulled.
+    save("carrier.container", CARRIER.replace(PROBE, f"{PROBE}-missing"))
+    martlet("unit", "apply", "--no-block", "-f", unit)
+    until("the agent has it", lambda: "|two|" in sh("n2", "cat /run/systemd/martlet/quadlets/carrier.service"))
+    assert inside("cat /srv/index.html /edit/index.html") == "oneonechanged\n"
+    save("carrier.container", CARRIER)
+    martlet("unit", "verify", unit)
+    martlet("unit", "apply", "-f", unit)
     assert inside("cat /srv/index.html /edit/index.html") == "twotwo"
     martlet("unit", "revert", "carrier")
     assert inside("cat /srv/index.html /edit/index.html") == "oneone"
     shutil.rmtree(FOLDER / "site")
     stored = save("carrier.container", martlet("unit", "cat", "carrier").stdout)
-    assert "nothing to change" in martlet("unit", "apply", stored).stdout
+    assert "nothing to change" in martlet("unit", "apply", "-f", stored).stdout
     martlet("unit", "destroy", "--yes", "carrier")
 
 
 def test_a_container_without_a_port_is_healthy_while_its_own_check_passes():
-    def begin(interval):
-        martlet("unit", "apply", "--no-block", save("checked.container", CHECKED.format(interval=interval)))
-        until("it is starting", lambda: conditions("checked") == ["starting"])
+    def is_reported_healthy():
+        return [place["health"] for place in query("unit", "list", "checked")[0]["machines"]] == ["healthy"]
+
+    def begin(*settings):
+        text = CHECKED + "\n".join(["[Container]", *settings, ""])
+        martlet("unit", "apply", "--no-block", "-f", save("checked.container", text))
+        until("it is starting", lambda: conditions("checked") == ["starting"] and not is_reported_healthy())
 
     def await_condition(command, condition):
         sh("n2", f"podman exec checked {command} /www/ready")
         until(f"it is {condition}", lambda: conditions("checked") == conditions("second_name") == [condition])
+        until("the scheduler agrees", lambda: is_reported_healthy() == (condition == "well"))
 
-    # With this interval, podman's own next check comes long after the test.
-    begin("1h")
+    # The image's interval, an hour, does not delay the first verdict.
+    push("checked:1", Healthcheck={"Test": ["CMD-SHELL", 'test -O "$NAME"'], "Interval": 3600 * 10**9})
+    begin(f"Image={REGISTRY}/checked:1")
+    until("it is logged", lambda: "does not pass: exit code 1" in martlet("unit", "journal", "checked").stdout)
     await_condition("touch", "well")
     for name in ("checked:8000", "second_name:8000"):
         await_page("n1", "app", f"{name}/ready.html", "yes")
     assert failed_step("checked", "--from", "app") is None
-    begin("1s")
+    own = ('HealthCmd=test -O "$$NAME"', "HealthInterval=1s", "HealthRetries=2", "HealthOnFailure=none")
+    begin(f"Image={PROBE}", *own)
     await_condition("touch", "well")
     await_condition("rm", "failing")
     await_condition("touch", "well")

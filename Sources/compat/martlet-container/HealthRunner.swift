@@ -23,7 +23,7 @@ final class HealthRunner {
     init(container name: String, readyFile: String) throws(Failure) {
         container = try RunningContainer(name)
         self.readyFile = readyFile
-        health = ContainerHealth(container.config?["Healthcheck"])
+        health = ContainerHealth(container.healthCheck)
     }
 
     func run() throws(Failure) {
@@ -48,9 +48,8 @@ final class HealthRunner {
             return loop.stop()
         }
         let start = Loop.clock
-        let folder = container.config?["WorkingDir"]?.text.flatMap { $0.isEmpty ? nil : $0 } ?? "/"
-        let words =
-            [ContainerPaths.runtime, "exec", "--cwd=\(folder)", container.id] + health.command
+        let exec = [ContainerPaths.runtime, "exec", "--cwd=\(container.workingDirectory)"]
+        let words = exec + [container.id] + health.command
         Subprocess.probe(words, timeout: health.timeout, on: loop) { [self] failure in
             record(failure, took: Loop.clock.since(start))
         }
