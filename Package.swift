@@ -163,6 +163,7 @@ let package = Package(
         library("host/Roff", ["Base"]),
         library("host/BootSlots", ["Base"]),
         library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
+        library("host/ImageFormat", ["ReleaseBundle", "CZstd", "Wire", "Base"]),
         library("host/Offers", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Containers", "Base"]),
         library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
@@ -185,6 +186,8 @@ let package = Package(
         library(
             "cluster/ClusterOperations",
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
+        library(
+            "cluster/ImageCatalog", ["ClusterModel", "Containers", "UnitFiles", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
@@ -201,6 +204,7 @@ let package = Package(
         library(
             "cluster/Problems",
             [
+                "ImageCatalog",
                 "NetworkModel", "ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus",
                 "Wire", "Base",
             ]),
@@ -308,6 +312,7 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
+                "ImageCatalog", "ImageFormat",
                 "NetworkModel", "NetworkAllocation",
                 "RolloutEngine", "UserOperations", "Prometheus", "ClusterOperations", "Fetch",
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
@@ -385,6 +390,7 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
+                "ImageCatalog", "ImageFormat", "Daemon",
                 "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
@@ -410,6 +416,7 @@ let package = Package(
             "cli/UnitCommands",
             [
                 "AttachedFiles",
+                "ImageCatalog",
                 "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
                 "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
                 "Placement", "Records", "Templates", "Tickets", "UnitFiles", "Volumes", "Client",
@@ -528,6 +535,10 @@ let package = Package(
         tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("AttachedFilesTests", ["AttachedFiles", "UnitFiles", "Daemon"]),
+        tests("ImageFormatTests", ["ImageFormat", "ReleaseBundle", "Wire", "Base"]),
+        tests(
+            "ImageCatalogTests",
+            ["ImageCatalog", "Problems", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests(

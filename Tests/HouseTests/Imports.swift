@@ -17,6 +17,7 @@ enum Layers {
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
         "UserOperations", "Projects",
+        "ImageCatalog", "ImageFormat",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork",
     ]

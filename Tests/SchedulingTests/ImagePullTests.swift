@@ -33,6 +33,13 @@ import Wire
         #expect(harness.takeJobs() == ["start \(Self.unit)"])
     }
 
+    @Test mutating func withoutTheStoreAUnitStillGetsTheDigestThatWasPulled() {
+        assign("web:1")
+        harness.reply(.pinImage(Self.unit), .failed(nil, "no leader"))
+        pulled(Self.digests[0])
+        #expect(harness.images[Self.unit] == "web@" + Self.digests[0])
+    }
+
     @Test mutating func aPinCannotNameAnotherRepository() {
         assign("web:1")
         pin("example.com/other@" + Self.digests[0])

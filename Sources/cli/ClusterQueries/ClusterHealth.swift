@@ -44,7 +44,9 @@ package struct ClusterHealth {
             if isUsable { view = snapshot.view }
             // A role that is older than the container network misses nothing while that is off.
             let hasNetwork = view.machines.values.contains(where: \.hasNetwork)
-            guard snapshot.denied.contains(where: { $0 != .network || hasNetwork }) else { return }
+            // Nor is a role that is older than pushed images told of them.
+            let denied = snapshot.denied.filter { ![.pushedImages, .imagePins].contains($0) }
+            guard denied.contains(where: { $0 != .network || hasNetwork }) else { return }
             gap =
                 "this user may \(isUsable ? "read only a part of" : "not read") the cluster's state; "
                 + "see 'martlet store role grant ROLE read --cluster-state'"

@@ -46,7 +46,7 @@ package struct Martlet: ParsableCommand {
                 subcommands: [
                     ComposeNoun.self,
                     RunVerb.self, ApplicationListVerb.self, UnitNoun.self, VolumeNoun.self,
-                    SecretNoun.self,
+                    ImageNoun.self, SecretNoun.self,
                     TemplateNoun.self,
                 ]),
             CommandGroup(

@@ -34,6 +34,8 @@ package struct Problem: Equatable, Sendable {
         case caRotationUnfinished = "ca-rotation-unfinished"
         case certificateExpiring = "certificate-expiring"
         case volumeLost = "volume-lost"
+        case imageLost = "image-lost"
+        case imageDegraded = "image-degraded"
         case rolloutHalted = "rollout-halted"
         case rolloutRollingBack = "rollout-rolling-back"
         case updateAlarm = "update-alarm"
@@ -62,7 +64,7 @@ package struct Problem: Equatable, Sendable {
 
     package struct Subject: Equatable, Sendable {
         package enum Kind: String, Sendable {
-            case cluster, store, member, machine, volume, rollout, unit, service
+            case cluster, store, member, machine, volume, image, rollout, unit, service
         }
 
         package var kind: Kind
@@ -112,7 +114,7 @@ package struct Problem: Equatable, Sendable {
     package var sentence: String {
         switch subject.kind {
         case .cluster, .store: "the \(subject.name) \(cause)"
-        case .member, .machine, .volume, .rollout, .unit, .service:
+        case .member, .machine, .volume, .image, .rollout, .unit, .service:
             "\(subject.kind.rawValue) '\(subject.name)' \(cause)"
         }
     }

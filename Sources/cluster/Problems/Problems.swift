@@ -14,7 +14,7 @@
 /// - A problem that has begun lasts for as long as its subject has any finding.
 /// - Planned work begins no problem, unless it overruns.
 ///
-/// Imports: `ClusterModel`, `Volumes`, `Offers`, `UnitFiles`, `Prometheus`, `Wire`, `Base`.
+/// Imports: `ClusterModel`, `ImageCatalog`, `Volumes`, `Offers`, `UnitFiles`, `Prometheus`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
 package import Base
 package import ClusterModel
@@ -44,7 +44,8 @@ extension ClusterView {
         let reboots = PlannedReboots(self, at: now)
         var units = UnitRules(self, reboots, at: now)
         return storeFindings(reboots, at: now) + machineFindings(reboots)
-            + certificateFindings(at: now) + units.findings() + jobFindings(at: now)
+            + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
+            + jobFindings(at: now)
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
     }
 

@@ -85,7 +85,14 @@ package struct RoleAddVerb: Verb {
         let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes]
         return kinds.prefixes(of: namespace).map {
             Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
-        } + tickets
+        } + tickets + imagePermissions(of: namespace)
+    }
+
+    /// Every image can be read, but only those of the namespace can be pushed and removed.
+    private static func imagePermissions(of namespace: String) -> [Permission] {
+        let kinds: [RecordKind] = [.pushedImages, .imagePins]
+        return kinds.prefixes(of: namespace).map { Permission(prefix: $0, .read) }
+            + [Permission(prefix: ImageKey.prefix(of: namespace), .write)]
     }
 }
 

@@ -14,7 +14,7 @@ package enum ImageEffect: Equatable, Sendable {
 }
 
 package enum ImageEvent: Equatable, Sendable {
-    /// Without a digest, the image did not come from a registry just now.
+    /// Without a digest, the image did not come from a registry or the cluster just now.
     case pulled(for: String, digest: String?)
     case pullFailed(for: String, String)
     case explained(String, String)
@@ -104,7 +104,10 @@ extension Agent {
     private mutating func pulled(_ digest: String?, for unit: String) {
         guard let pull = jobs.pending[unit]?.pull, case .pulling(let image, let pins) = pull.step
         else { return }
-        guard pins, let digest else { return save(image, pull, for: unit) }
+        let reference = ImageReference(image)
+        guard let digest, reference.digest == nil else { return save(image, pull, for: unit) }
+        // podman knows a pushed image only by its digest.
+        guard pins else { return save(reference.pinned(to: digest), pull, for: unit) }
         let key = SystemKeys.key(pull.image.pinKey)
         let request = TxnRequest(
             compare: [Compare(target: .mod, key: key, number: 0)],

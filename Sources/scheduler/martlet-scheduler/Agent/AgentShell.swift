@@ -11,6 +11,7 @@ import Wire
 /// Performs the effects of `Agent`.
 final class AgentShell {
     var onAdmission: (Admission) -> Void = { _ in }
+    let blobs: BlobStore
     private var options: Options
     private let log: Log
     private let installer: UnitInstaller
@@ -46,7 +47,10 @@ final class AgentShell {
         self.runner = runner
         store = StoreShell(client) { runner.send(.store($0)) }
         bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
-        images = ImageShell(on: loop, of: options.owner) { runner.send(.image($0)) }
+        let isWorker = keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
+        blobs = BlobStore(client, options, isWorker: isWorker, log)
+        let pushed = PushedImageSource(client, blobs, options)
+        images = ImageShell(on: loop, of: options.owner, pushed) { runner.send(.image($0)) }
         records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
         healthChecker = HealthChecker(client, options) { runner.send(.health($0, $1)) }
         loadSampler = LoadSampler(
@@ -96,6 +100,7 @@ final class AgentShell {
     func move(to address: String, listen: String) {
         options.record.address = address
         healthChecker.move(to: address)
+        blobs.move(to: listen)
         runner.send(.moved(address: address, listen: listen))
     }
 
@@ -127,6 +132,7 @@ final class AgentShell {
             conflict.resume()
         }
         admission = new
+        blobs.setAdmitted(!new.isRefused)
         onAdmission(new)
     }
 
@@ -154,6 +160,7 @@ final class AgentShell {
         store.close()
         bus.perform(.disconnect)
         images.close()
+        blobs.close()
         records.close()
         healthChecker.close()
         loadSampler.close()

@@ -19,12 +19,14 @@ struct ContainerFiles {
         units = options.units
         sources = runtimeDirectory + "/quadlets"
         ports = runtimeDirectory + "/ports"
-        images = options.data + "/.images"
+        images = ContainerFiles.imageFolder(options)
         addresses = UnitAddresses(options, runtimeDirectory: runtimeDirectory)
         generator = QuadletGenerator(
             folder: runtimeDirectory + "/generator", isUser: options.owner == .user)
         for folder in [sources, ports, images] { try SmallFile.makeFolder(folder) }
     }
+
+    static func imageFolder(_ options: Options) -> String { options.data + "/.images" }
 
     static func dropIn(of name: String, in units: String) -> String {
         "\(units)/\(name).d/martlet-container.conf"

@@ -10,6 +10,7 @@ import SystemdBus
 final class ImageShell {
     private let loop: Loop
     private let isUser: Bool
+    private let pushed: PushedImageSource
     private let send: (ImageEvent) -> Void
     /// The transient unit of each unit's pull.
     private var pulls: [String: String] = [:]
@@ -20,9 +21,13 @@ final class ImageShell {
     /// The time that journald gets to store a unit's last lines.
     private static let journalDelay = Instant.Span.milliseconds(300)
 
-    init(on loop: Loop, of owner: SystemdBus.Owner, send: @escaping (ImageEvent) -> Void) {
+    init(
+        on loop: Loop, of owner: SystemdBus.Owner, _ pushed: PushedImageSource,
+        send: @escaping (ImageEvent) -> Void
+    ) {
         self.loop = loop
         self.send = send
+        self.pushed = pushed
         isUser = owner == .user
         timer = Timer(on: loop) { [weak self] _ in self?.readJournals() }
     }
@@ -40,26 +45,50 @@ final class ImageShell {
     }
 
     private func pull(_ image: String, for unit: String) {
-        let name = "martlet-pull-\(Hex.id(Loop.seed())).service"
+        let name = ImageShell.transientName()
         pulls[unit] = name
-        let transient = [
-            "systemd-run", "--quiet", "--pipe", "--collect", "--unit=\(name)",
-            "--property=RuntimeMaxSec=\(ImageShell.pullSeconds)", ContainerPaths.helper, "pull",
-        ]
-        let words = (isUser ? [ContainerPaths.podman, "pull", "--quiet"] : transient) + [image]
-        Subprocess.start(words, timeout: .seconds(ImageShell.pullSeconds), on: loop) {
-            [weak self] done in
+        pushed.supply(image, for: unit, podman: podman) { [weak self] outcome in
             guard let self, pulls[unit] == name else { return }
-            pulls[unit] = nil
+            switch outcome {
+            case .loaded(let digest): finish(unit, .pulled(for: unit, digest: digest))
+            case .failed(let reason): finish(unit, .pullFailed(for: unit, reason))
+            case .notPushed: pullFromRegistry(image, for: unit, as: name)
+            }
+        }
+    }
+
+    private func pullFromRegistry(_ image: String, for unit: String, as name: String) {
+        let words =
+            isUser ? [ContainerPaths.podman, "pull", "--quiet"] : [ContainerPaths.helper, "pull"]
+        run(words + [image], as: name) { [weak self] done in
+            guard let self, pulls[unit] == name else { return }
             guard done.status == 0 else {
-                let reason =
-                    ContainerFailure.cause(in: done.errors)
-                    ?? ContainerFailure.shortened(done.errors[...])
-                return send(.pullFailed(for: unit, reason))
+                return finish(unit, .pullFailed(for: unit, done.containerFailure))
             }
             let digest = String(done.output.prefix { !$0.isNewline })
-            send(.pulled(for: unit, digest: ImageReference.isDigest(digest) ? digest : nil))
+            finish(unit, .pulled(for: unit, digest: ImageReference.isDigest(digest) ? digest : nil))
         }
+    }
+
+    private func finish(_ unit: String, _ event: ImageEvent) {
+        pulls[unit] = nil
+        send(event)
+    }
+
+    private static func transientName() -> String { "martlet-pull-\(Hex.id(Loop.seed())).service" }
+
+    private func podman(_ words: [String], then: @escaping (Subprocess) -> Void) {
+        run([ContainerPaths.podman] + words, as: ImageShell.transientName(), then: then)
+    }
+
+    private func run(_ words: [String], as name: String, then: @escaping (Subprocess) -> Void) {
+        let transient = [
+            "systemd-run", "--quiet", "--pipe", "--collect", "--unit=\(name)",
+            "--property=RuntimeMaxSec=\(ImageShell.pullSeconds)",
+        ]
+        Subprocess.start(
+            (isUser ? [] : transient) + words, timeout: .seconds(ImageShell.pullSeconds), on: loop,
+            then: then)
     }
 
     private func readJournals() {

@@ -11,10 +11,13 @@ import UnitFiles
 import Wire
 
 /// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, the
-/// machine's status for any client, tunnels for users, and its diagnostics for `root`.
+/// machine's status for any client, tunnels for users, the blobs of pushed images, and its
+/// diagnostics for `root`.
 final class MachineServer {
     /// The cluster has refused this machine. It then gives no name, so that its units are rescheduled.
     var isRefused = false
+    /// Nil on a machine that runs no units.
+    var blobs: BlobServer?
     private let client: Client
     private let options: Options
     private let log: Log
@@ -41,6 +44,7 @@ final class MachineServer {
         server.onConnection = { [weak self] in self?.accept($0) }
         server.onClose = { [weak self] connection, _ in
             for session in self?.sessions(of: connection) ?? [] { session.hangUp() }
+            self?.blobs?.hangUp(connection)
         }
         try listen()
     }
@@ -123,6 +127,10 @@ final class MachineServer {
                 let session = addSession(connection, number, .machineTunnel, "tunnel")
                 tunnels.open(
                     request, session, count: sessions.count { $0.method == session.method })
+            case .imageUpload where blobs != nil:
+                blobs?.upload(try ImageUploadRequest(decoding: body), connection, number)
+            case .imageFetch where blobs != nil:
+                blobs?.fetch(try ImageFetchRequest(decoding: body), connection, number)
             case .machineInput:
                 let input = try MachineInputRequest(decoding: body)
                 if let session = findSession(connection, input.call) {

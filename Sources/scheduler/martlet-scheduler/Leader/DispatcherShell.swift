@@ -20,6 +20,7 @@ final class DispatcherShell {
     private let rollouts: RolloutDriver
     private let network: NetworkPlanWriter
     private let projects: ProjectDriver
+    private let images: ImageCollector
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -33,9 +34,11 @@ final class DispatcherShell {
         mirror = ClusterMirror(client, RecordKind.allCases)
         network = NetworkPlanWriter(client, mirror, log) { [runner] in runner.core.isLeading }
         projects = ProjectDriver(client, mirror, log) { [runner] in runner.core.leadership }
-        mirror.onNotice = { [timeline, weak network, weak projects] in
+        images = ImageCollector(client, mirror, log) { [runner] in runner.core.isLeading }
+        mirror.onNotice = { [timeline, weak images, weak network, weak projects] in
             projects?.wake()
             timeline.handle($0)
+            images?.handle($0)
             network?.handle($0)
         }
         notifier = ProblemNotifier(client, mirror, machine: options.machine, log) { [runner] in
@@ -81,6 +84,7 @@ final class DispatcherShell {
         timeline.close()
         notifier.close()
         bans.close()
+        images.close()
         network.close()
         rollouts.close()
         projects.close()

@@ -1,0 +1,167 @@
+internal import Base
+internal import Client
+internal import ClusterModel
+internal import ClusterOperations
+package import CommandBase
+internal import EventLoop
+internal import ImageCatalog
+internal import ImageFormat
+internal import Wire
+
+/// Puts images into the cluster. Each call blocks until enough machines have the image.
+package final class ImagePush {
+    /// The `build:` section of a Compose file.
+    package struct Build: Equatable, Sendable {
+        package enum Dockerfile: Equatable, Sendable {
+            /// The one that the tool finds in the context.
+            case standard
+            /// It is absolute, or relative to the working directory.
+            case path(String)
+            case inline(String)
+        }
+
+        package var context: String
+        package var dockerfile: Dockerfile
+        /// Each is "NAME=VALUE", or a name for the value in the environment.
+        package var arguments: [String]
+        package var target: String?
+        /// More words for the tool's `build` command.
+        package var options: [String]
+
+        package init(
+            context: String, dockerfile: Dockerfile = .standard, arguments: [String] = [],
+            target: String? = nil, options: [String] = []
+        ) {
+            (self.context, self.dockerfile, self.arguments) = (context, dockerfile, arguments)
+            (self.target, self.options) = (target, options)
+        }
+    }
+
+    package struct Outcome: Equatable, Sendable {
+        /// Each is "NAME:TAG".
+        package let names: [String]
+        package let digest: String
+        /// The value for `Image=`, with the digest.
+        package let reference: String
+        /// The bytes of blobs that this client has sent, after compression.
+        package let sentBytes: UInt64
+        package let sentBlobs: Int
+        package let blobs: Int
+        /// The machines that have each blob, at the least.
+        package let copies: Int
+
+        /// Such as "sent 1.2 MB (3 of 7 blobs); kept on 2 machines".
+        package var summary: String {
+            "sent \(Formatting.size(Int64(clamping: sentBytes))) (\(sentBlobs) of "
+                + "\(counted(blobs, "blob"))); kept on \(counted(copies, "machine"))"
+                + (copies < ImageCatalog::Limits.copies ? ", because no other is online" : "")
+        }
+    }
+
+    private let session: CommandContext
+    private let namespace: String
+    private let isBuild: Bool
+    private var cachedTool: LocalTool?
+
+    /// A nil `namespace` pushes for all of them. With `collectsWhenUnused`, the cluster deletes the
+    /// images an hour after their last unit, although they have a tag.
+    package init(_ session: CommandContext, in namespace: String?, collectsWhenUnused: Bool)
+        throws(CommandError)
+    {
+        // A namespace is valid if a unit may be in it.
+        _ = try CommandContext.unitName("image.service", of: namespace)
+        (self.session, self.namespace, isBuild) = (session, namespace ?? "", collectsWhenUnused)
+    }
+
+    /// Builds with the local podman, buildah or docker, whose output goes to standard error.
+    package func build(_ build: Build, as name: String) throws(CommandError) -> Outcome {
+        let (wanted, records) = (try ImagePush.name(name), try records())
+        return try push(try tool().build(build, as: name), as: wanted, records)
+    }
+
+    /// Pushes an image of the local podman, buildah or docker, under `name` or its own.
+    package func push(local image: String, as name: String? = nil) throws(CommandError) -> Outcome {
+        let (wanted, records) = (try ImagePush.name(name ?? image), try records())
+        return try push(try tool().id(of: image), as: wanted, records)
+    }
+
+    /// Pushes every image of an archive. The path "-" is standard input.
+    package func push(archive path: String, as name: String? = nil) throws(CommandError)
+        -> [Outcome]
+    {
+        let given = try name.map(ImagePush.name)
+        _ = try records()
+        let archive = try ArchiveFile.read(path, session)
+        guard given == nil || archive.images.count == 1 else {
+            throw .usage(
+                "--name needs an archive of one image; '\(path)' has \(archive.images.count)")
+        }
+        let names = try archive.images.map { image throws(CommandError) in
+            guard given == nil else { return [given!] }
+            guard !image.names.isEmpty else {
+                throw .usage("an image in '\(path)' has no name; give it one with --name")
+            }
+            return try image.names.map(ImagePush.name)
+        }
+        return try zip(archive.images, names).map { image, names throws(CommandError) in
+            try upload(image.content, as: names) { archive.blobs }
+        }
+    }
+
+    /// The value for `Image=` if the cluster has a pushed image of this name, and else nil.
+    package func find(_ name: String) throws(CommandError) -> String? {
+        guard try session.mayRead(SystemKeys.pushedImages, "read the pushed images") else {
+            return nil
+        }
+        let (wanted, records) = (ImageName(name), try records())
+        guard let found = records.find(wanted, in: namespace),
+            BlobPlacement(records.inventories).copies(of: found.content) > 0
+        else { return nil }
+        if let renewal = records.renewal(of: found.key), found.key.namespace == namespace {
+            let _: TxnResponse = try session.call("keep the image '\(name)'") {
+                $0.transact(renewal, session.retryPolicy, then: $1)
+            }
+        }
+        return wanted.reference(to: found.content.root.digest)
+    }
+
+    private static func name(_ text: String) throws(CommandError) -> ImageName {
+        do { return try ImageName(validating: text) } catch { throw CommandError(error) }
+    }
+
+    private func records() throws(CommandError) -> ImageRecords {
+        try session.read(ClusterReader([.pushedImages]), "read the pushed images").view.pushedImages
+    }
+
+    private func tool() throws(CommandError) -> LocalTool {
+        if cachedTool == nil { cachedTool = try LocalTool(session) }
+        return cachedTool!
+    }
+
+    /// An image that the cluster has under its ID is saved only if one of its blobs is missing.
+    private func push(_ id: String, as name: ImageName, _ records: ImageRecords)
+        throws(CommandError) -> Outcome
+    {
+        if let known = records.image(withID: id, named: name, in: namespace),
+            BlobPlacement(records.inventories).copies(of: known) > 0
+        {
+            return try upload(known, as: [name]) { () throws(CommandError) in
+                try tool().save(id).blobs
+            }
+        }
+        let archive = try tool().save(id)
+        return try upload(archive.images[0].content, as: [name]) { archive.blobs }
+    }
+
+    private func upload(
+        _ image: PushedImage, as names: [ImageName],
+        blobs: () throws(CommandError) -> [BlobID: ByteSource]
+    ) throws(CommandError) -> Outcome {
+        let upload = try ImageUpload(image, as: names, in: namespace, try records(), session)
+        let copies = try upload.run(isBuild: isBuild, blobs: blobs)
+        return Outcome(
+            names: names.map(\.tagged).withoutRepeats, digest: image.root.digest,
+            reference: names[0].reference(to: image.root.digest), sentBytes: upload.sentBytes,
+            sentBlobs: upload.sentBlobs, blobs: image.blobs.count, copies: copies)
+    }
+}

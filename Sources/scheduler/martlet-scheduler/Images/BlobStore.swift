@@ -1,0 +1,210 @@
+import Base
+import Client
+import ClusterModel
+import Daemon
+import EventLoop
+import ImageCatalog
+import Wire
+
+/// Follows the records of pushed images, and carries out the plans of `BlobKeeper`.
+final class BlobStore {
+    let files: BlobFiles
+    let copier: BlobCopier
+    private(set) var keeper: BlobKeeper
+    /// Whether the records have ever been read, and whether the store is unreachable now.
+    private(set) var (isLoaded, isStale) = (false, false)
+    private let holder: BlobHolder
+    private let loop: Loop
+    private let log: Log
+    private let inventory: LeasedRecords
+    private var published: BlobInventory?
+    private var isAdmitted = true
+    private var replica: Replica?
+    private var planTimer: Timer?
+    private var isPlanDue = false
+    private var scrubTimer: Timer?
+    private var fetching: Set<BlobID> = []
+    /// Each file as it was when it was stored or last verified.
+    private var stamps: [BlobID: FileStamp] = [:]
+    /// The first one is being verified.
+    private var suspects: [BlobID] = []
+    private var nextScrub: Instant
+
+    private static let parallelFetches = 2
+    private static let planDelay = Instant.Span.milliseconds(2)
+    /// How often the files are looked at, and how often all of them are read.
+    private static let inspection = Instant.Span.seconds(30)
+    private static let firstScrub = Instant.Span.seconds(600)
+    private static let scrub = Instant.Span.seconds(86_400)
+
+    init(_ client: Client, _ options: Options, isWorker: Bool, _ log: Log) {
+        (loop, self.log) = (client.loop, log)
+        holder = BlobHolder(options.machine, isWorker: isWorker)
+        keeper = BlobKeeper(holder, address: options.record.listen)
+        files = BlobFiles(in: options.data, on: client.loop)
+        copier = BlobCopier(client, files)
+        inventory = LeasedRecords(client) {
+            if let reason = $0 { log.warning("cannot publish this machine's images: \(reason)") }
+        }
+        nextScrub = client.loop.now + BlobStore.firstScrub
+        planTimer = Timer(on: loop) { [weak self] _ in self?.plan() }
+        scrubTimer = Timer(on: loop) { [weak self] _ in self?.inspect() }
+        for (blob, size) in files.recover() {
+            keeper.found(blob, size: size)
+            stamps[blob] = FileStamp(of: files.path(of: blob))
+        }
+        let prefix = SystemKeys.pushedImages
+        replica = client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
+            self?.handle($0)
+        }
+        inventory.resume()
+    }
+
+    func move(to listen: String) {
+        keeper.address = listen
+        planSoon()
+    }
+
+    /// A machine that the cluster has refused has the name of another, whose inventory it would undo.
+    func setAdmitted(_ isAdmitted: Bool) {
+        guard exchange(&self.isAdmitted, with: isAdmitted) != isAdmitted else { return }
+        if isAdmitted { inventory.resume() } else { inventory.suspend() }
+        planSoon()
+    }
+
+    private func handle(_ notice: Replica.Notice) {
+        var (records, isComplete) = (keeper.records, false)
+        notice.replay(
+            reset: { (records, isComplete) = (ImageRecords(), true) },
+            apply: { records.apply($0.key, $1) })
+        if case .stale = notice { isStale = true } else { isStale = false }
+        // A push relies on the inventory that answers it.
+        let hasNewUpload = records.uploads.keys.contains { keeper.records.uploads[$0] == nil }
+        keeper.update(records, isComplete: isComplete)
+        if hasNewUpload { inspect() }
+        if isComplete { isLoaded = true }
+        if isComplete, records.inventories[holder] != published {
+            if published == nil {
+                inventory.found(holder.key)
+            } else {
+                inventory.missed(holder.key)
+            }
+        }
+        planSoon()
+    }
+
+    private func planSoon() {
+        if !exchange(&isPlanDue, with: true) { planTimer?.start(after: BlobStore.planDelay) }
+    }
+
+    private func plan() {
+        isPlanDue = false
+        guard isLoaded, !isStale, isAdmitted else { return }
+        let plan = keeper.plan(at: loop.now)
+        if plan.inventory != published {
+            published = plan.inventory
+            inventory.set(holder.key, plan.inventory?.encoded)
+        }
+        for blob in plan.deletions {
+            stamps[blob] = nil
+            files.remove(blob)
+        }
+        for blob in plan.fetches where fetching.count < BlobStore.parallelFetches {
+            if !suspects.contains(blob.sha256), fetching.insert(blob.sha256).inserted {
+                fetch(blob)
+            }
+        }
+        if let next = plan.next, !isPlanDue { planTimer?.start(at: next) }
+        if !stamps.isEmpty, scrubTimer?.isActive == false {
+            scrubTimer?.start(after: BlobStore.inspection)
+        }
+    }
+
+    /// The other machines that have the blob.
+    func holders(of blob: BlobID) -> [BlobPlacement.Machine] {
+        BlobPlacement(keeper.records.inventories).holders(of: blob).filter { $0.holder != holder }
+    }
+
+    private func fetch(_ blob: ImageBlob) {
+        let (id, holders) = (blob.sha256, holders(of: blob.sha256))
+        copier.fetch(blob, from: holders, to: .stream(files.path(of: id))) { [weak self] result in
+            guard let self else { return }
+            fetching.remove(id)
+            // The last copy may have been deleted or lost meanwhile, which is not this machine's fault.
+            let isMoot = keeper.limit(of: id) == nil || self.holders(of: id).isEmpty
+            if case .failure(.unavailable) = result, isMoot { return planSoon() }
+            received(id, result)
+        }
+    }
+
+    /// Takes the result of a fetch or an upload.
+    func received(_ blob: BlobID, _ result: Result<UInt64, BlobError>) {
+        switch result {
+        case .success(let size):
+            keeper.stored(blob, size: size)
+            stamps[blob] = FileStamp(of: files.path(of: blob))
+        case .failure(.disk(let reason)):
+            log.warning("cannot keep the blob \(Hex.text(blob)): \(reason)")
+            keeper.failed(reason, isDisk: true, at: loop.now)
+        case .failure(let error):
+            log.warning("cannot fetch the blob \(Hex.text(blob)): \(error.reason)")
+            keeper.failed("cannot fetch a blob: \(error.reason)", isDisk: false, at: loop.now)
+        }
+        planSoon()
+    }
+
+    // MARK: Damage
+
+    /// A file that has changed is not offered until it has been verified.
+    private func inspect() {
+        let isDue = loop.now >= nextScrub
+        if isDue { nextScrub = loop.now + BlobStore.scrub }
+        for (blob, stamp) in stamps {
+            let hasChanged = FileStamp(of: files.path(of: blob)) != stamp
+            if hasChanged { keeper.lost(blob) }
+            if hasChanged || isDue { verify(blob) }
+        }
+        if !stamps.isEmpty { scrubTimer?.start(after: BlobStore.inspection) }
+    }
+
+    func verify(_ blob: BlobID) {
+        guard stamps[blob] != nil, !suspects.contains(blob) else { return }
+        suspects.append(blob)
+        if suspects.count == 1 { verifyNext() }
+    }
+
+    private func verifyNext() {
+        guard let blob = suspects.first else { return }
+        let stamp = FileStamp(of: files.path(of: blob))
+        copier.copyLocal(blob, to: .nowhere) { [weak self] result in
+            guard let self else { return }
+            // The verdict says nothing about a file that was deleted or replaced meanwhile.
+            if stamps[blob] != nil, stamp == FileStamp(of: files.path(of: blob)) {
+                judge(blob, result, stamp)
+            }
+            suspects.removeFirst()
+            planSoon()
+            verifyNext()
+        }
+    }
+
+    private func judge(_ blob: BlobID, _ result: Result<UInt64, BlobError>, _ stamp: FileStamp?) {
+        if case .success(let size) = result {
+            stamps[blob] = stamp
+            keeper.found(blob, size: size)
+        } else if result == .failure(.damaged) {
+            log.warning("the blob \(Hex.text(blob)) is damaged; deleting it")
+            stamps[blob] = nil
+            keeper.lost(blob)
+            files.remove(blob)
+        }
+    }
+
+    func close() {
+        replica?.cancel()
+        planTimer.take()?.close()
+        scrubTimer.take()?.close()
+        inventory.close()
+        files.close()
+    }
+}
