@@ -188,6 +188,10 @@ let package = Package(
             ["TLS", "ClusterModel", "Client", "EventLoop", "Wire", "Base"]),
         library(
             "cluster/ImageCatalog", ["ClusterModel", "Containers", "UnitFiles", "Wire", "Base"]),
+        library(
+            "cluster/IngressModel",
+            ["ClusterModel", "NetworkModel", "Offers", "UnitFiles", "Wire", "Base"]),
+        library("cluster/IngressKeys", ["Offers", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
@@ -205,12 +209,16 @@ let package = Package(
             "cluster/Problems",
             [
                 "ImageCatalog",
+                "IngressModel",
                 "NetworkModel", "ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus",
                 "Wire", "Base",
             ]),
         library(
             "cluster/Plans",
-            ["ClusterModel", "Placement", "Records", "UnitFiles", "Volumes", "Wire", "Base"]),
+            [
+                "IngressModel", "NetworkModel", "Offers", "ClusterModel", "Placement", "Records",
+                "UnitFiles", "Volumes", "Wire", "Base",
+            ]),
         library(
             "cluster/RolloutEngine",
             [
@@ -273,6 +281,9 @@ let package = Package(
         library(
             "discovery/HostNetwork",
             ["Catalog", "Balance", "NetworkModel", "UnitFiles", "Wire", "Base"]),
+        library(
+            "discovery/Ingress",
+            ["HostNetwork", "IngressModel", "NetworkModel", "Offers", "Wire", "Base"]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
         library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
@@ -291,6 +302,7 @@ let package = Package(
         program(
             "discovery/martlet-discovery",
             [
+                "Ingress", "IngressKeys", "IngressModel",
                 "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
@@ -313,6 +325,7 @@ let package = Package(
             "scheduler/martlet-scheduler",
             [
                 "ImageCatalog", "ImageFormat",
+                "IngressModel",
                 "NetworkModel", "NetworkAllocation",
                 "RolloutEngine", "UserOperations", "Prometheus", "ClusterOperations", "Fetch",
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
@@ -434,6 +447,13 @@ let package = Package(
                 "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
+            "cli/IngressCommands",
+            [
+                "IngressModel", "IngressKeys", "ClusterModel", "ClusterOperations",
+                "ClusterQueries", "CommandBase", "NetworkModel", "Offers", "Records", "UnitFiles",
+                "EventLoop", "TLS", "Wire", "Base", argumentParser,
+            ]),
+        library(
             "cli/UpdateCommands",
             [
                 "RolloutEngine", "UserOperations", "UpdateOperations", "ClusterOperations",
@@ -455,6 +475,7 @@ let package = Package(
             "cli/Command",
             [
                 "ComposeCommands",
+                "IngressCommands",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
                 "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
                 "ClusterQueries", "CommandBase", "ServiceCommands", "StoreCommands", "UnitCommands",
@@ -502,6 +523,12 @@ let package = Package(
             [
                 "HostNetwork", "NetworkAllocation", "NetworkModel", "ClusterModel", "Problems",
                 "Catalog", "Names", "DNS", "Offers", "UnitFiles", "Wire", "Base",
+            ]),
+        tests(
+            "IngressTests",
+            [
+                "Ingress", "IngressModel", "IngressKeys", "HostNetwork", "NetworkModel",
+                "ClusterModel", "Problems", "Plans", "Offers", "UnitFiles", "TLS", "Wire", "Base",
             ]),
         tests("BaseTests", ["Base"]),
         tests("WireTests", ["Wire", "CProtobuf", "Base"]),

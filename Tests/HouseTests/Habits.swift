@@ -143,7 +143,9 @@ enum ServiceRule {
     /// Programs that people run, not systemd.
     static let tools: Set = ["martlet", "martlet-simulate", "martlet-load", "martlet-container"]
     /// Units without a program of ours; examples and the units of Container Linux start what they like.
-    static let companions: Set = ["martlet-backup", "martlet-drain", "martlet-update-fallback"]
+    static let companions: Set = [
+        "martlet-backup", "martlet-drain", "martlet-haproxy", "martlet-update-fallback",
+    ]
 
     static func violations(units: [SourceFile], programs: [String]) -> [String] {
         let services = units.filter {

@@ -19,7 +19,7 @@ enum Layers {
         "UserOperations", "Projects",
         "ImageCatalog", "ImageFormat",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
-        "NetworkAllocation", "HostNetwork",
+        "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress",
     ]
 
     /// The system modules that all other targets may import.

@@ -31,11 +31,23 @@ import Wire
                 "readWrite updates/machines/w1", "readWrite provision/machines/w1",
                 "readWrite provision/reports/w1", "readWrite health/conflicts/w1",
                 "readWrite trust/machines/w1", "readWrite network/machines/w1",
+                "readWrite network/ingress-status/w1", "readWrite pushed/workers/w1",
                 "readWrite wishes/w1/*", "readWrite requests/w1/*", "readWrite calls/shell/w1/*",
                 "read provision/requests/w1", "read secrets/.cloud-config.w1",
                 "read updates/*", "read work/w1/*",
             ])
         #expect(access(held: access().grants).grants == [])
+    }
+
+    @Test func onlyAnIngressMachineReadsTheKeysOfDomains() {
+        let held = access().grants
+        let ingress = WorkerAccess(of: "w1", work: [], requests: [], held: held, isIngress: true)
+        #expect(
+            words(ingress.grants) == [
+                "read network/ingress/*", "read secrets/.ingress/*",
+                "readWrite network/ingress/floating",
+            ])
+        #expect(access(held: held + ingress.grants).revocations == ingress.grants)
     }
 
     @Test func permissionsFollowAnAssignment() {

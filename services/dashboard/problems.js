@@ -5,7 +5,7 @@ const pages = { service: "#/units", volume: "#/units", rollout: "#/releases" };
 function subject({ subject_kind: kind, subject: name }) {
   if (kind === "machine" || kind === "unit") return link(`${kind}s`, name);
   if (kind in pages) return [`${kind} `, h("a.name", { href: pages[kind] }, name)];
-  if (kind === "image") return ["image ", h("strong", {}, name)];
+  if (kind === "image" || kind === "domain") return [`${kind} `, h("strong", {}, name)];
   return h("strong", {}, kind === "member" ? `store member ${name}` : `the ${name}`);
 }
 

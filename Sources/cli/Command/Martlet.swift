@@ -3,6 +3,7 @@ internal import BackupCommands
 internal import ClusterCommands
 package import CommandBase
 internal import ComposeCommands
+internal import IngressCommands
 internal import Roff
 internal import ServiceCommands
 internal import StoreCommands
@@ -51,7 +52,10 @@ package struct Martlet: ParsableCommand {
                 ]),
             CommandGroup(
                 name: "Service discovery",
-                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self, FirewallVerb.self]),
+                subcommands: [
+                    ServiceNoun.self, DNSNoun.self, IngressNoun.self, TraceVerb.self,
+                    FirewallVerb.self,
+                ]),
             CommandGroup(name: "Key-value store", subcommands: [StoreNoun.self, KeysNoun.self]),
             CommandGroup(
                 name: "Setup and update",

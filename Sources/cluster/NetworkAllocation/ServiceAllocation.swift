@@ -56,19 +56,12 @@ struct ServiceAllocation: Sendable {
         return records
     }
 
-    /// A template whose services are named after its instances declares those of each counted instance.
     private static func parse(_ unit: String, _ desired: UnitWish) -> Parsed {
-        let text = Array(desired.text.utf8)
-        guard ServiceSections.mayDeclare(text), let name = UnitName(exactly: unit) else {
+        guard let name = UnitName(exactly: unit) else {
             return Parsed(desired: desired, routes: [])
         }
-        let read = { (name: UnitName) in
-            ServiceSections([(unit, text)], unit: name.description).declared
-        }
-        var services = read(name.isTemplate ? name.instance(1) : name)
-        if name.isTemplate, services.map(\.name) != read(name.instance(2)).map(\.name) {
-            let count = desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
-            services = (0..<min(count, 4_096)).flatMap { read(name.instance($0 + 1)) }
+        let services = ServiceSections.declared(in: desired.text, of: name) {
+            desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
         }
         let routes = services.map { service in
             (

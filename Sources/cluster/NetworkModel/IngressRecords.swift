@@ -50,6 +50,12 @@ package struct IngressRecords: Equatable, Sendable {
 package enum IngressHost {
     package static let unit = "martlet-discovery@ingress.service"
     package static let proxyUnit = "martlet-haproxy.service"
+    /// Each starts the service of its name when there is work for it.
+    package static let pathUnits = ["martlet-discovery@ingress.path", "martlet-haproxy.path"]
+    /// haproxy's files and the certificates.
+    package static let stateFolder = "/var/lib/martlet/ingress"
+    /// For a start without the store. It starts `unit` at boot.
+    package static let recordsFile = stateFolder + "/records"
     package static let ports: [UInt16] = [80, 443]
     /// Discovery keeps this file while the head names the machine. It starts `unit`.
     package static let wantedFile = "/run/martlet/ingress"

@@ -30,6 +30,10 @@ package struct Problem: Equatable, Sendable {
         case largePacketsDropped = "large-packets-dropped"
         case networkIncomplete = "network-incomplete"
         case serviceWithoutAddress = "service-without-address"
+        case ingressDown = "ingress-down"
+        case floatingAddressDown = "floating-address-down"
+        case domainRefused = "domain-refused"
+        case certificateMissing = "certificate-missing"
         case caExpiring = "ca-expiring"
         case caRotationUnfinished = "ca-rotation-unfinished"
         case certificateExpiring = "certificate-expiring"
@@ -64,7 +68,7 @@ package struct Problem: Equatable, Sendable {
 
     package struct Subject: Equatable, Sendable {
         package enum Kind: String, Sendable {
-            case cluster, store, member, machine, volume, image, rollout, unit, service
+            case cluster, store, member, machine, volume, image, rollout, unit, service, domain
         }
 
         package var kind: Kind
@@ -114,7 +118,7 @@ package struct Problem: Equatable, Sendable {
     package var sentence: String {
         switch subject.kind {
         case .cluster, .store: "the \(subject.name) \(cause)"
-        case .member, .machine, .volume, .image, .rollout, .unit, .service:
+        case .member, .machine, .volume, .image, .rollout, .unit, .service, .domain:
             "\(subject.kind.rawValue) '\(subject.name)' \(cause)"
         }
     }

@@ -120,6 +120,12 @@ package struct Flags: ParsableArguments {
 
     @OptionGroup var networkFlags: NetworkFlags
 
+    @Flag(
+        help: ArgumentHelp(
+            "Configure haproxy for the cluster's domains and order their certificates, instead of "
+                + "serving the APIs, DNS and routes."))
+    package var ingress = false
+
     package init() {}
 }
 

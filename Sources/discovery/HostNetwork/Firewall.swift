@@ -23,12 +23,14 @@ package struct Firewall: Equatable, Sendable {
     ]
     private static let trustedLinks = ["lo", ContainerNetwork.link, "podman*", "docker0"]
 
-    /// An opening for exactly the ports of SSH, a member or a unit limits their sources.
+    /// An opening for exactly the ports of SSH, a member, the ingress or a unit limits their sources.
     init(
         _ settings: NetworkSettings, publicPorts: [(unit: String, ports: PortRange)],
-        machines: [String], range: AddressRange?
+        isIngress: Bool, machines: [String], range: AddressRange?
     ) {
-        let fixed = [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
+        let fixed: [(UInt16, String)] =
+            [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
+            + (isIngress ? IngressHost.ports.map { ($0, "the ingress") } : [])
         let needed =
             fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
             + publicPorts.map { Entry(ports: $0.ports, reason: "Public= of '\($0.unit)'") }

@@ -108,6 +108,7 @@ package struct HostNetwork: Sendable {
         guard settings.wantsFirewall else { return nil }
         return Firewall(
             settings, publicPorts: publicPorts,
+            isIngress: plan.ingress?.machines.contains(machine) == true,
             machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
             range: tunnel?.range)
     }

@@ -22,9 +22,17 @@ package struct NetworkRecords: Sendable {
 
     package static let prefixes = [SystemKeys.networkPlan, SystemKeys.services, SystemKeys.nodes]
 
-    init(machine: String) { self.machine = machine }
+    package init(machine: String) { self.machine = machine }
 
     package var plan: NetworkPlan { catalog.plan }
+
+    /// The machines whose discovery runs.
+    package var machineNames: [String] { catalog.nodes.map(\.name) }
+
+    /// The instances that get new connections; nil if the service has none in any condition.
+    package func routable(_ id: ServiceID) -> [Instance]? {
+        catalog[id].instances.isEmpty ? nil : catalog[id].routable
+    }
 
     /// `value` is nil for a deleted key.
     package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
@@ -86,7 +94,7 @@ package struct NetworkRecords: Sendable {
         return lost.count != count
     }
 
-    var lostInstances: [ServiceID: [Instance]] {
+    package var lostInstances: [ServiceID: [Instance]] {
         let sorted = lost.sorted { $0.key.lexicographicallyPrecedes($1.key) }
         return Dictionary(grouping: sorted.map(\.value.instance), by: \.serviceID)
     }

@@ -25,7 +25,7 @@ package struct ServiceRules {
         for id in records.plan.services.keys.sorted() {
             guard let address = records.plan.address(of: id) else { continue }
             let service = records.catalog[id]
-            let candidates = service.instances.isEmpty ? lost[id] ?? [] : service.routable
+            let candidates = records.routable(id) ?? lost[id] ?? []
             let reachable = candidates.filter { !avoiding.contains($0.machine) }
             let chosen = (reachable.isEmpty ? service.routable : reachable).compactMap(target)
             let priority = chosen.map(\.instance.priority).min()

@@ -79,6 +79,8 @@ enum DiscoveryManPage {
                 "/var/lib/martlet/network",
                 "The WireGuard key, and the records for a start without the store."
             ),
+            ("/etc/martlet/ingress.conf", "The config file with --ingress."),
+            ("/var/lib/martlet/ingress", "haproxy's files, and the certificates of the domains."),
             ("/etc/martlet/cluster.conf", "The store endpoints and the certificate; see --store."),
             ("/run/martlet/store.sock", "The default store endpoint."),
             ("/run/martlet/discovery.sock", "The registration API; see --socket."),

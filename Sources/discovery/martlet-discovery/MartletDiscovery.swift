@@ -1,7 +1,8 @@
 /// martlet-discovery runs on every machine. It serves the etcd v2 and v3 HTTP APIs and DNS on
 /// loopback, registers and health-checks the machine's services, and balances local connections
 /// across the instances of any service. With `--templates` it renders configuration files instead,
-/// and with `--network` it sets up the container network and the firewall (Network/).
+/// with `--network` it sets up the container network and the firewall (Network/), and with `--ingress`
+/// it configures haproxy and orders certificates (Ingress/).
 ///
 /// - `DiscoveryService` starts the components, and `Router` dispatches HTTP requests.
 /// - Auth/ authenticates requests; EtcdV2/ and EtcdV3/ serve the two APIs.
@@ -52,13 +53,15 @@ struct MartletDiscovery: DaemonCommand {
     @OptionGroup var daemon: DaemonFlags
 
     var configName: String {
-        flags.network ? "network" : flags.templates == nil ? "discovery" : "templates"
+        if flags.ingress { return "ingress" }
+        return flags.network ? "network" : flags.templates == nil ? "discovery" : "templates"
     }
     var metricsPort: UInt16? { configName == "discovery" ? 4404 : nil }
     static var manPage: RoffPage { DiscoveryManPage.page }
 
     func start(_ context: DaemonContext) throws -> any Service {
         let options = try Options(flags)
+        if flags.ingress { return try IngressService(options, context) }
         if flags.network { return try NetworkService(options, context) }
         guard let folder = flags.templates else { return try DiscoveryService(options, context) }
         return try TemplatesService(options, folder: folder, context)

@@ -10,9 +10,10 @@ package struct InterfaceAddress: Equatable, Sendable {
         self.address = address
     }
 
-    /// Link-local addresses, container bridges and the tunnel between containers are not the machine's.
+    /// Link-local addresses, container bridges, the tunnel between containers and the floating address of
+    /// the ingress are not the machine's.
     package var isMachineAddress: Bool {
-        !address.hasPrefix("fe80:") && interface != "martlet0"
+        !address.hasPrefix("fe80:") && interface != "martlet0" && !interface.hasSuffix(":vip")
             && !["podman", "docker", "cni-podman"].contains(where: interface.hasPrefix)
     }
 

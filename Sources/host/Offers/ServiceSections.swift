@@ -1,5 +1,5 @@
 internal import Base
-internal import UnitFiles
+package import UnitFiles
 internal import Wire
 
 /// Parses the `[X-Service]` sections of a unit's files, in systemd's syntax.
@@ -62,9 +62,27 @@ package struct ServiceSections {
         sections = []
     }
 
+    /// The services of a stored unit. A template whose services or domains are named after its instances
+    /// declares those of each of its `count` instances.
+    package static func declared(in text: String, of name: UnitName, count: () -> Int)
+        -> [ServiceRegistration]
+    {
+        let bytes = Array(text.utf8)
+        guard mayDeclare(bytes) else { return [] }
+        let read = { (unit: UnitName) in
+            ServiceSections([(name.description, bytes)], unit: unit.description).declared
+        }
+        guard name.isTemplate else { return read(name) }
+        let (first, second) = (read(name.instance(1)), read(name.instance(2)))
+        guard
+            first.map(\.name) != second.map(\.name) || first.map(\.domains) != second.map(\.domains)
+        else { return first }
+        return (0..<min(count(), 4_096)).flatMap { read(name.instance($0 + 1)) }
+    }
+
     private mutating func finish(_ section: Section) {
         var offer = section.service
-        guard offer.domains.isEmpty || offer.transport == .tcp else {
+        guard offer.domains.isEmpty || offer.transport == .tcp && !offer.isPortless else {
             return report("Domain= needs a TCP port", at: section.place)
         }
         if section.hasAutomaticPort, offer.port == 0 {

@@ -101,9 +101,11 @@ package struct Quadlet {
                     !publications.contains(where: { $0.host == port })
                 else { return nil }
                 let publication = publications.first { $0.container == port }
+                // The ingress finds any port, and needs 80 and 443 itself.
+                let hasDomain = file.value(setting.section, "Domain")?.isEmpty == false
                 return ServicePort(
                     section: setting.section, container: port,
-                    host: publication == nil ? port : publication?.host,
+                    host: publication == nil && !hasDomain ? port : publication?.host,
                     isPublished: publication?.host != nil,
                     isUDP: file.value(setting.section, "Protocol")?.lowercased() == "udp")
             }

@@ -21,6 +21,12 @@ package struct WorkerAccess: Equatable, Sendable {
             rangeEnd: Array("/skydns0".utf8)),
     ]
 
+    /// What an ingress machine needs besides; see proto/ingress.proto.
+    package static let ingressPermissions = [
+        prefix(SystemKeys.ingress, .read), prefix(SystemKeys.ingressKeys, .read),
+        single(SystemKeys.floatingAddress, .readWrite),
+    ]
+
     package private(set) var grants: [Permission] = []
     package private(set) var revocations: [Permission] = []
     /// Transactions that delete the assignments which the worker has finished with.
@@ -37,10 +43,14 @@ package struct WorkerAccess: Equatable, Sendable {
     }
 
     /// `held` is what the worker's own role permits now.
-    package init(of machine: String, work: [KeyValue], requests: [KeyValue], held: [Permission]) {
+    package init(
+        of machine: String, work: [KeyValue], requests: [KeyValue], held: [Permission],
+        isIngress: Bool = false
+    ) {
         self.machine = machine
         let heldByKey = Dictionary(held.map { ($0.key, $0) }) { first, _ in first }
         addOwnKeys()
+        if isIngress { for permission in WorkerAccess.ingressPermissions { add(permission) } }
         for pair in work { add(assignment: pair, heldByKey) }
         for pair in requests { add(request: pair) }
         let wantedByKey = Dictionary(uniqueKeysWithValues: wanted.map { ($0.key, $0) })
@@ -52,7 +62,8 @@ package struct WorkerAccess: Equatable, Sendable {
         for folder in [
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
             SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
-            SystemKeys.trustReports, SystemKeys.networkStatuses, SystemKeys.workerBlobs,
+            SystemKeys.trustReports, SystemKeys.networkStatuses, SystemKeys.ingressStatuses,
+            SystemKeys.workerBlobs,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }

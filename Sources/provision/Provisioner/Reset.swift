@@ -19,7 +19,7 @@ extension Provisioner {
         + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
         + ["store", "keys", "scheduler"].map { "/var/lib/martlet/" + $0 }
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
-        + [ContainerNetwork.lastSubnetFile]
+        + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
     private static let keptRecords = ["user-data", "source", "reset"]
 

@@ -56,6 +56,7 @@ extension Systemctl {
         let units =
             ["martlet-store.socket", "martlet-discovery.socket", "martlet-discovery.service"]
             + ["martlet-scheduler.service", ContainerNetwork.unit, Systemctl.joinService] + stores
+            + IngressHost.pathUnits + [IngressHost.unit, IngressHost.proxyUnit]
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
     }

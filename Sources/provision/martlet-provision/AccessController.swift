@@ -1,4 +1,5 @@
 import Client
+import ClusterModel
 import Daemon
 import EventLoop
 import Join
@@ -24,6 +25,7 @@ final class AccessController {
     private var queued: [String: [Completion]] = [:]
     private var failed: Set<String> = []
     private var needsSweep = false
+    private var ingressMachines: Set<String> = []
     private var retry: Timer?
 
     init(_ client: Client, token: JoinToken, trust: TrustFollower, _ log: Log) {
@@ -39,6 +41,9 @@ final class AccessController {
                 self?.receive($0, under: prefix)
             }
         }
+        replicas.append(
+            client.replica(SystemKeys.ingressHead, to: []) { [weak self] in self?.receive(head: $0)
+            })
     }
 
     var workers: [String] { (identities ?? [:]).filter { $0.value.role == .worker }.keys.sorted() }
@@ -85,6 +90,16 @@ final class AccessController {
         let isRepeat = prefix == SystemKeys.requests && event.type == .put && pair.version > 1
         guard !isRepeat || pair.lease == 0 else { return }
         if wasWorker || identities?[machine]?.role == .worker { reconcile(machine) }
+    }
+
+    private func receive(head notice: Replica.Notice) {
+        let before = ingressMachines
+        notice.replay(
+            reset: { ingressMachines = [] },
+            apply: { ingressMachines = Set(IngressHead(stored: $1)?.machines ?? []) })
+        for worker in workers where before.contains(worker) != ingressMachines.contains(worker) {
+            reconcile(worker)
+        }
     }
 
     private func name(in key: [UInt8], _ prefix: [UInt8]) -> String {
@@ -169,8 +184,11 @@ final class AccessController {
         var held: [Permission] = []
         var work: [KeyValue] = []
         var requests: [KeyValue] = []
+        var head: IngressHead?
         let correct: Action = { [self] done in
-            let access = WorkerAccess(of: machine, work: work, requests: requests, held: held)
+            let access = WorkerAccess(
+                of: machine, work: work, requests: requests, held: held,
+                isIngress: head?.machines.contains(machine) == true)
             if access.isOverLimit {
                 log.warning("'\(machine)' needs more permissions than a role can have")
             }
@@ -181,6 +199,9 @@ final class AccessController {
                 users.role(name) { held = $0 },
                 scan(WorkerAccess.workPrefix(of: machine)) { work += $0 },
                 scan(SystemKeys.request(by: machine, for: [])) { requests += $0 },
+                scan(SystemKeys.ingressHead) {
+                    head = IngressHead(stored: $0.first?.value) ?? head
+                },
                 correct, users.user(name, roles: [WorkerAccess.sharedRole, name]),
             ], done)
     }

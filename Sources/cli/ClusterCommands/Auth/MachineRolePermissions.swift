@@ -8,7 +8,8 @@ internal import Wire
 enum MachineRolePermissions {
     static func all(for machine: String) -> [Permission] {
         let work = WorkerAccess.workPrefix(of: machine)
-        let own = WorkerAccess(of: machine, work: [], requests: [], held: []).grants
+        let own = WorkerAccess(of: machine, work: [], requests: [], held: [], isIngress: true)
+            .grants
         let writable = [
             work, SystemKeys.reports, SystemKeys.services, SystemKeys.unitLocks,
             SystemKeys.tickets + Array("journal/".utf8),

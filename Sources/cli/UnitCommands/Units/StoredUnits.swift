@@ -41,11 +41,16 @@ extension CommandContext {
 
     /// A user who is limited to one namespace cannot read the others.
     func checkPorts(in changes: [UnitChange]) throws(CommandError) {
-        let (warnings, refusal) = UnitChange.portConflicts(in: changes) {
-            (try? storedUnits(ofAllNamespaces: true)) ?? (try? storedUnits()) ?? [:]
+        let stored = {
+            (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
         }
-        if let refusal { throw .failed(refusal) }
-        for warning in warnings { note("warning: \(warning)") }
+        let ports = UnitChange.portConflicts(in: changes, stored: stored)
+        let domains = UnitChange.domainConflicts(in: changes, stored: stored) {
+            let pair = try? readKey(SystemKeys.ingressSettings, "read the ingress")
+            return IngressSettings(stored: pair?.value)?.selector.isEmpty == false
+        }
+        if let refusal = ports.refusal ?? domains.refusal { throw .failed(refusal) }
+        for warning in ports.warnings + domains.warnings { note("warning: \(warning)") }
     }
 
     /// Modifies existing units, all or none. `edit` is given each unit's stored spec.

@@ -1,6 +1,7 @@
 import Base
 import Catalog
 import Client
+import Daemon
 import NetworkModel
 import Wire
 
@@ -63,7 +64,17 @@ final class CatalogFeed {
             changed = catalog.keep(only: Set(pairs.map(\.key)), under: SystemKeys.networkPlan)
         }
         notice.replay(reset: {}, apply: { changed += catalog.note($0.key, $1).map { [$0] } ?? [] })
+        if case .stale = notice {} else { markIngress() }
         tell(changed + (catalog.plan.peers == peers ? [] : catalog.services.map(\.name)))
+    }
+
+    /// systemd starts the ingress daemon while the file exists.
+    private func markIngress() {
+        let path = IngressHost.wantedFile
+        let isWanted = catalog.plan.ingress?.involves(machine) == true
+        guard isWanted != (FileStamp(of: path) != nil) else { return }
+        // If this fails, the machine is reported as one whose ingress has not started.
+        try? isWanted ? SmallFile.replace(path, []) : SmallFile.remove(path)
     }
 
     private func heard(_ notice: Replica.Notice, of prefix: [UInt8]) {

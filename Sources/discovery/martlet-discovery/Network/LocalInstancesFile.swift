@@ -4,7 +4,7 @@ import EventLoop
 import NetworkModel
 import Wire
 
-/// Passes this machine's instances to the network's daemon, so that they need not go through the store.
+/// Passes this machine's instances to the daemons of the network and the ingress, so that they need not go through the store.
 final class LocalInstancesFile {
     private var instances: [String: Instance] = [:]
     private var start: Timer?
@@ -32,7 +32,8 @@ final class LocalInstancesFile {
     private func write() {
         let path = ContainerNetwork.localInstancesFile
         guard isWriting,
-            [ContainerNetwork.configFile, path].contains(where: { FileStamp(of: $0) != nil })
+            [ContainerNetwork.configFile, IngressHost.wantedFile, IngressHost.recordsFile, path]
+                .contains(where: { FileStamp(of: $0) != nil })
         else { return }
         let records = instances.sorted { $0.key < $1.key }.map {
             SavedRecord(key: SystemKeys.services + Array($0.utf8), value: $1.encoded)

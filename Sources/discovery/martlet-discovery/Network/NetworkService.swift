@@ -57,7 +57,9 @@ final class NetworkService: Service {
         let client = context.connect(store, keyring: try context.keyring(store))
         // This renews the connections to the store. The address itself comes with the plan.
         context.followAddress(store, from: store.machineAddress ?? "") { _ in }
-        publisher = StatusPublisher(client, machine: network.machine, context.log)
+        publisher = StatusPublisher(
+            client, key: SystemKeys.networkStatuses + network.machine.utf8, of: "network",
+            context.log)
         replicas = NetworkRecords.prefixes.map { prefix in
             client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
                 self?.receive($0, under: prefix)
@@ -125,7 +127,8 @@ final class NetworkService: Service {
         if !hadTunnel { _ = probe() }
         publisher?.set(
             network.status(
-                publicKey: kernel.publicKey, firewall: kernel.firewall, failure: healthFailure))
+                publicKey: kernel.publicKey, firewall: kernel.firewall, failure: healthFailure)?
+                .encoded)
         // The scheduler starts after this, and should find the subnet. In a new cluster it allocates that.
         let isNewCluster = unread.isEmpty && network.records.plan.head == nil
         let isSettled = network.settings.wantsNetwork ? kernel.tunnel != nil : !holdsFirewall

@@ -20,7 +20,7 @@ final class CopiedDisk {
     private static let daemons = [
         "martlet-store.socket", "martlet-store@*.service", "martlet-discovery.socket",
         "martlet-discovery.service", "martlet-provision.service", "martlet-update.service",
-        ContainerNetwork.unit,
+        ContainerNetwork.unit, IngressHost.pathUnits[0], IngressHost.unit,
     ]
 
     init(_ client: Client, _ options: Options) {

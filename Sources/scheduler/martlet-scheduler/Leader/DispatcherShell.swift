@@ -18,7 +18,7 @@ final class DispatcherShell {
     private let notifier: ProblemNotifier
     private let bans: BanPublisher
     private let rollouts: RolloutDriver
-    private let network: NetworkPlanWriter
+    private let plans: [PlanWriter]
     private let projects: ProjectDriver
     private let images: ImageCollector
     private let log: Log
@@ -32,14 +32,17 @@ final class DispatcherShell {
         prober = ReachabilityProber(client)
         timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
         mirror = ClusterMirror(client, RecordKind.allCases)
-        network = NetworkPlanWriter(client, mirror, log) { [runner] in runner.core.isLeading }
+        plans = [PlanWriter.Plan.network, .ingress(leader: options.machine)].map {
+            [mirror, runner] in
+            PlanWriter($0, client, mirror, log) { runner.core.isLeading }
+        }
         projects = ProjectDriver(client, mirror, log) { [runner] in runner.core.leadership }
         images = ImageCollector(client, mirror, log) { [runner] in runner.core.isLeading }
-        mirror.onNotice = { [timeline, weak images, weak network, weak projects] in
+        mirror.onNotice = { [timeline, weak images, plans, weak projects] in
             projects?.wake()
             timeline.handle($0)
             images?.handle($0)
-            network?.handle($0)
+            for plan in plans { plan.handle($0) }
         }
         notifier = ProblemNotifier(client, mirror, machine: options.machine, log) { [runner] in
             runner.core.leadership
@@ -55,7 +58,7 @@ final class DispatcherShell {
     }
 
     private func perform(_ effect: Dispatcher.Effect) {
-        network.checkLeadership()
+        for plan in plans { plan.checkLeadership() }
         switch effect {
         case .store(let effect): store.perform(effect)
         case .probe(let probe):
@@ -85,7 +88,7 @@ final class DispatcherShell {
         notifier.close()
         bans.close()
         images.close()
-        network.close()
+        for plan in plans { plan.close() }
         rollouts.close()
         projects.close()
         onStopped = then

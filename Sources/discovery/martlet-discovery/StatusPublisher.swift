@@ -2,11 +2,12 @@ import Client
 import Daemon
 import Wire
 
-/// Keeps this machine's `NetworkStatus` in the store, also after a restore has brought back an older one.
+/// Keeps a status of this machine in the store, also after a restore has brought back an older one.
 final class StatusPublisher {
     private let client: Client
     private let log: Log
     private let key: [UInt8]
+    private let subject: String
     private var replica: Replica?
     /// The outer nil means unknown, and the inner one no record.
     private var wanted: [UInt8]??
@@ -14,9 +15,8 @@ final class StatusPublisher {
     private var isWriting = false
     private var isFailing = false
 
-    init(_ client: Client, machine: String, _ log: Log) {
-        (self.client, self.log) = (client, log)
-        key = SystemKeys.networkStatuses + Array(machine.utf8)
+    init(_ client: Client, key: [UInt8], of subject: String, _ log: Log) {
+        (self.client, self.key, self.subject, self.log) = (client, key, subject, log)
         replica = client.replica(key, to: []) { [weak self] notice in
             guard let self else { return }
             notice.replay(reset: { self.stored = .some(nil) }, apply: { self.stored = .some($1) })
@@ -26,8 +26,8 @@ final class StatusPublisher {
 
     var isSettled: Bool { wanted != nil && wanted == stored }
 
-    func set(_ status: NetworkStatus?) {
-        wanted = .some(status?.encoded)
+    func set(_ status: [UInt8]?) {
+        wanted = .some(status)
         retry()
     }
 
@@ -52,7 +52,7 @@ final class StatusPublisher {
         }
         if !isFailing, failure != .cancelled {
             log.warning(
-                "cannot publish this machine's network status: \(failure.message); retrying")
+                "cannot publish this machine's \(subject) status: \(failure.message); retrying")
         }
         isFailing = true
     }

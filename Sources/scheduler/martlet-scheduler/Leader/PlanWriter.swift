@@ -4,30 +4,56 @@ import ClusterModel
 import ClusterOperations
 import Daemon
 import EventLoop
+import IngressModel
 import NetworkAllocation
 import Wire
 
-/// Writes the transactions of `NetworkAllocator` while this scheduler leads.
-final class NetworkPlanWriter {
+/// Writes the transactions of a plan that follows from the cluster's records, while this scheduler leads.
+final class PlanWriter {
+    struct Plan {
+        /// What it stores, for the log.
+        let subject: String
+        let depends: (_ key: [UInt8], ClusterView) -> Bool
+        let transaction: (ClusterView, Instant) -> TxnRequest?
+
+        static var network: Plan {
+            var allocator = NetworkAllocator()
+            return Plan(subject: "the addresses of services", depends: NetworkAllocator.depends) {
+                allocator.transaction(for: $0, at: $1)
+            }
+        }
+
+        static func ingress(leader: String) -> Plan {
+            var planner = IngressPlanner()
+            return Plan(subject: "the domains", depends: IngressPlanner.depends) { view, _ in
+                planner.transaction(for: view, leader: leader)
+            }
+        }
+    }
+
     private let client: Client
     private let mirror: ClusterMirror
     private let log: Log
     private let isLeading: () -> Bool
-    private var allocator = NetworkAllocator()
+    private let plan: Plan
     private var timer: Timer?
     private var isScheduled = false
     private var wasLeading = false
     private var isWriting = false
     private var isFailing = false
     /// It grows with the time that a pass takes, so that a large cluster spends a tenth at most.
-    private var delay = NetworkPlanWriter.shortestDelay
+    private var delay = PlanWriter.shortestDelay
 
     private static let shortestDelay = Instant.Span.milliseconds(20)
     private static let retry = Instant.Span.seconds(1)
     /// Unused addresses expire without an event.
     private static let review = Instant.Span.seconds(60)
 
-    init(_ client: Client, _ mirror: ClusterMirror, _ log: Log, isLeading: @escaping () -> Bool) {
+    init(
+        _ plan: Plan, _ client: Client, _ mirror: ClusterMirror, _ log: Log,
+        isLeading: @escaping () -> Bool
+    ) {
+        self.plan = plan
         (self.client, self.mirror, self.log, self.isLeading) = (client, mirror, log, isLeading)
         timer = Timer(on: client.loop) { [weak self] _ in self?.write() }
     }
@@ -41,7 +67,7 @@ final class NetworkPlanWriter {
     func handle(_ notice: Replica.Notice) {
         guard isLeading(), !isScheduled else { return }
         guard case .changed(let events, _) = notice else { return schedule() }
-        if events.contains(where: { NetworkAllocator.depends(on: $0.kv?.key ?? [], mirror.view) }) {
+        if events.contains(where: { plan.depends($0.kv?.key ?? [], mirror.view) }) {
             schedule()
         }
     }
@@ -55,10 +81,10 @@ final class NetworkPlanWriter {
         isScheduled = false
         guard isLeading(), mirror.staleness == nil, !isWriting else { return }
         let began = Loop.clock
-        let request = allocator.transaction(for: mirror.view, at: began)
+        let request = plan.transaction(mirror.view, began)
         let took = Loop.clock.since(began).nanoseconds
-        delay = max(NetworkPlanWriter.shortestDelay, Instant.Span(nanoseconds: took * 10))
-        timer?.start(after: NetworkPlanWriter.review)
+        delay = max(PlanWriter.shortestDelay, Instant.Span(nanoseconds: took * 10))
+        timer?.start(after: PlanWriter.review)
         guard let request else { return }
         isWriting = true
         client.transact(request, CallPolicy(mayRepeat: true)) { [weak self] in self?.finish($0) }
@@ -71,10 +97,10 @@ final class NetworkPlanWriter {
             return schedule()
         }
         if !isFailing, failure != .cancelled {
-            log.warning("cannot store the addresses of services: \(failure.message); retrying")
+            log.warning("cannot store \(plan.subject): \(failure.message); retrying")
         }
         isFailing = true
-        timer?.start(after: NetworkPlanWriter.retry)
+        timer?.start(after: PlanWriter.retry)
     }
 
     func close() { timer.take()?.close() }

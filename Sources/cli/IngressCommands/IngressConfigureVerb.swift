@@ -1,0 +1,143 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterModel
+internal import ClusterQueries
+package import CommandBase
+internal import IngressModel
+internal import NetworkModel
+internal import Records
+internal import TLS
+internal import UnitFiles
+internal import Wire
+
+package struct IngressConfigureVerb: Verb {
+    package static let examples = [
+        Example("Show the settings", "martlet ingress configure"),
+        Example(
+            "Serve the domains only on labelled machines",
+            "martlet ingress configure --machines role=edge"),
+        Example(
+            "Order from a private CA",
+            "martlet ingress configure --acme-directory https://ca.internal/directory --acme-ca ca.pem"
+        ),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "configure", "Show or change the ingress machines, the CA and the floating address.",
+            more: """
+                The value 'default' resets a setting. By default every machine is an ingress \
+                machine, and certificates are ordered from Let's Encrypt, whose subscriber \
+                agreement is thereby accepted. After a change of the directory, all certificates \
+                are ordered again.
+                """)
+    }
+
+    @Option(
+        help: ArgumentHelp(
+            "A label that the ingress machines have, such as 'role=edge'. May be repeated.",
+            valueName: "requirement"))
+    package var machines: [String] = []
+    @Option(help: ArgumentHelp("The ACME directory, or 'none' to order nothing.", valueName: "url"))
+    package var acmeDirectory: String?
+    @Option(help: ArgumentHelp("The contact of the ACME account.", valueName: "email"))
+    package var acmeContact: String?
+    @Option(
+        help: ArgumentHelp(
+            "The CA certificates (PEM) with which the directory's server is verified.",
+            valueName: "file"))
+    package var acmeCa: String?
+    @Option(
+        help: ArgumentHelp(
+            "An unused IPv4 address on the machines' network, which one healthy ingress machine "
+                + "has at a time.", valueName: "address"))
+    package var floatingAddress: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    private static let reset = "default"
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        try validateValues()
+        var authorities: String?
+        if let acmeCa { authorities = try IngressConfigureVerb.authorities(in: acmeCa) }
+        let key = SystemKeys.ingressSettings
+        var (settings, isChanged) = (IngressSettings(), false)
+        try session.commit("configure the ingress") { () throws(CommandError) in
+            let stored = try session.readKey(key, "read the settings of the ingress")
+            let old = IngressSettings(stored: stored?.value) ?? IngressSettings()
+            settings = changing(old, authorities: authorities)
+            isChanged = settings != old
+            let write = GuardedWrite(
+                key: key, revision: stored?.modRevision ?? 0, operation: .put(key, settings.encoded)
+            )
+            return isChanged ? [write] : []
+        }
+        if isChanged { session.note("changed the settings of the ingress") }
+        IngressConfigureVerb.show(settings, session)
+    }
+
+    private func validateValues() throws(CommandError) {
+        let given = { (value: String?) in value == IngressConfigureVerb.reset ? nil : value }
+        if let url = given(acmeDirectory), !AcmeDirectory.isValid(url) {
+            throw .usage(
+                "invalid --acme-directory '\(url.printable)': expected an https:// URL or 'none'")
+        }
+        if let contact = given(acmeContact), !AcmeDirectory.isContact(contact) {
+            throw .usage("invalid --acme-contact '\(contact.printable)': expected an email address")
+        }
+        if let address = given(floatingAddress), IPv4Address(address)?.isLoopback != false {
+            throw .usage(
+                "invalid --floating-address '\(address.printable)': expected an IPv4 address")
+        }
+        for text in machines where machines != [IngressConfigureVerb.reset] {
+            do { _ = try Requirement(text) } catch { throw .usage(error.message.printable) }
+        }
+    }
+
+    /// A private CA's certificates must not outlast its directory, or Let's Encrypt would be distrusted.
+    private func changing(_ old: IngressSettings, authorities: String?) -> IngressSettings {
+        let value = { (given: String?) in given == IngressConfigureVerb.reset ? "" : given }
+        var new = old
+        new.directory = value(acmeDirectory) ?? old.directory
+        new.directoryCa = authorities ?? (new.directory == old.directory ? old.directoryCa : "")
+        new.contact = value(acmeContact) ?? old.contact
+        new.floatingAddress = value(floatingAddress) ?? old.floatingAddress
+        if !machines.isEmpty { new.selector = machines.filter { $0 != IngressConfigureVerb.reset } }
+        return new
+    }
+
+    private static func authorities(in path: String) throws(CommandError) -> String {
+        guard path != reset else { return "" }
+        let bytes = try Descriptor.readAll(path: path)
+        do {
+            return String(
+                decoding: try Certificate.all(pem: bytes.span).flatMap(\.pem), as: UTF8.self)
+        } catch {
+            throw .failed("cannot use '\(path.printable)': \(error)")
+        }
+    }
+
+    private static func show(_ settings: IngressSettings, _ session: CommandContext) {
+        let pem = Array(settings.directoryCa.utf8)
+        let authorities = ((try? Certificate.all(pem: pem.span)) ?? []).map {
+            $0.commonName ?? $0.holder
+        }
+        let rows = [
+            ("machines", settings.selector.joined(separator: " "), "all"),
+            ("acme-directory", AcmeDirectory(settings).url, ""),
+            ("acme-contact", settings.contact, "none"),
+            ("acme-ca", authorities.joined(separator: ", "), "the system's"),
+            ("floating-address", settings.floatingAddress, "none"),
+        ]
+        var table = Table(["SETTING", "VALUE"])
+        for (name, value, absent) in rows { table.add([name, value.isEmpty ? absent : value]) }
+        let text = { (value: String) in value.isEmpty ? JSON.null : .string(value) }
+        let json = Rendering.object([
+            ("machines", .array(settings.selector.map(JSON.string))),
+            ("acme_directory", .string(AcmeDirectory(settings).url)),
+            ("acme_contact", text(settings.contact)), ("acme_ca", text(settings.directoryCa)),
+            ("floating_address", text(settings.floatingAddress)),
+        ])
+        session.print(json, or: table.text)
+    }
+}

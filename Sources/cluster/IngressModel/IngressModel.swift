@@ -1,0 +1,40 @@
+/// The ingress as the whole cluster sees it; see proto/ingress.proto.
+///
+/// - `DomainClaim` is a domain that a unit file names, and `DomainOwners` says whose a host is.
+/// - `IngressPlanner` derives the domains and the ingress machines from the stored units. The
+///   leading scheduler runs it.
+/// - `CertificateIndex` chooses each host's certificate, and `AcmeDirectory` says which hosts one can
+///   be ordered for. The extension of `OrderRecord` has the back-off.
+/// - `ClusterView.domainStatuses` says how each domain is doing.
+///
+/// Invariants:
+/// - A host belongs to one namespace, and the one that has it keeps it while a unit there names it.
+/// - A machine does not cease to be an ingress machine because it is offline.
+/// - No sequence of failures, crashes and requests exceeds Let's Encrypt's limits for one name.
+///
+/// Imports: `ClusterModel`, `NetworkModel`, `Offers`, `UnitFiles`, `Wire`, `Base`. Never: the store,
+/// files, clocks, keys.
+package import Base
+
+package enum IngressLimits {
+    /// The hosts of a cluster, and the paths of one host.
+    package static let hosts = 1_000
+    package static let paths = 100
+    /// The units that a host's record lists as refused.
+    static let refusals = 10
+    /// The records in one transaction of the plan.
+    static let batch = 100
+
+    /// uacme is killed after this long.
+    package static let orderTimeout = Instant.Span.seconds(180)
+    /// The minutes to wait after the first failure, the second, and so on. The last one repeats.
+    static let backOff: [UInt64] = [1, 5, 15, 45, 120, 240, 480, 960, 1_440]
+    /// A CA whose certificates are due at once is asked no more often than this.
+    static let pauseAfterSuccess = Instant.Span.seconds(10)
+    /// Let's Encrypt's limits for one name are 5 and 5, and for one account 300.
+    static let failures = (count: 4, window: Instant.Span.seconds(3_600))
+    static let certificates = (count: 5, window: Instant.Span.seconds(7 * 86_400))
+    package static let orders = (count: 250, window: Instant.Span.seconds(3 * 3_600))
+    /// The attempts of each outcome that a record keeps.
+    static let attempts = 8
+}
