@@ -26,9 +26,9 @@ THREADS = 4
 CONNECT_TIMEOUT, ANSWER_TIMEOUT = 0.5, 3
 
 
-def connect(addresses):
+def connect(addresses, port):
     for address in addresses:
-        connection = http.client.HTTPConnection(address, timeout=CONNECT_TIMEOUT)
+        connection = http.client.HTTPConnection(address, port, timeout=CONNECT_TIMEOUT)
         with contextlib.suppress(OSError):
             connection.connect()
             connection.sock.settimeout(ANSWER_TIMEOUT)
@@ -39,7 +39,7 @@ def connect(addresses):
 def add_row(addresses, domain, tls):
     row, address = uuid.uuid4().hex, None
     try:
-        with contextlib.closing(connect(addresses)) as connection:
+        with contextlib.closing(connect(addresses, 443 if domain else 80)) as connection:
             address = connection.host
             if domain:
                 connection.sock = tls.wrap_socket(connection.sock, server_hostname=domain)

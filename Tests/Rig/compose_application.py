@@ -1,0 +1,98 @@
+"""The sample application as one Compose file, from a fresh cluster to an HTTPS site. The tests run in order."""
+
+import json
+import subprocess
+
+from application import LEDGER, SOURCE, machines
+from compose_site import PROJECT, Site, compose, edited, get, services, serving
+from image_nodes import main, node, slow, until
+from releases import command, martlet, query, sh
+
+SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
+FILE = PROJECT / "compose.yaml"
+
+
+def started(service):
+    """When the service's first instance became healthy."""
+    return services()[service]["since"]
+
+
+def holders():
+    return [name for name in machines() if "shop_pgdata" in sh(name, "podman volume ls --quiet").split()]
+
+
+def test_one_command_makes_it_an_https_site():
+    progress = SHOP.deploy().stderr
+    assert progress.index("db: healthy") < progress.index("web: starting"), progress
+    assert {name: row["healthy"] for name, row in services().items()} == {"db": 1, "cache": 1, "web": 3, "report": 0}
+    until("rows reach the cache", lambda: any(entry.used_cache for entry in LEDGER.entries()))
+
+
+def test_an_unchanged_project_changes_nothing():
+    assert "nothing to change" in compose("up").stdout
+
+
+def test_exec_and_logs_reach_the_services():
+    assert compose("exec", "db", "psql", "-tAc", "SELECT 6 * 7").stdout == "42\n"
+    compose("exec", "--index", "3", "web", "sh", "-c", "exit 7", code=7)
+    assert "ready to accept connections" in compose("logs", "db").stdout
+
+
+def test_another_project_cannot_claim_its_domain():
+    assert "cannot have the domain" in compose("-p", "other", "up", code=1).stderr
+
+
+def test_a_new_version_replaces_only_what_has_changed():
+    database = started("db")
+    assert SHOP.deploy_new_version() == {"web": ["Image"], "report": ["Image"]}
+    assert started("db") == database
+
+
+def test_a_broken_version_takes_the_whole_project_back():
+    with edited(FILE, "  cache:\n", "  extra:\n    build: {context: images, target: cache}\n  cache:\n"):
+        SHOP.deploy_broken_version("payments + ", "NameError: name 'payments' is not defined")
+    assert "extra" not in services()
+
+
+def test_a_certificate_is_renewed():
+    SHOP.renew_certificate()
+
+
+def test_a_crash_of_an_ingress_machine():
+    SHOP.crash_ingress_machine()
+
+
+@slow
+def test_a_deployment_outlives_its_command_and_the_schedulers():
+    with serving("a deployment without its command"), edited(FILE, "CACHE_HOST: cache", "CACHE_HOST: cache\n      A: b"):
+        compose("up", "--no-build", "--no-block")
+        for name in ("n1", "n2", "n3"):
+            node(name, "systemctl", "restart", "martlet-scheduler")
+        until("it is deployed", lambda: query("compose", "ps", "-p", "shop")["phase"] == "deployed")
+    assert [compose("exec", "--index", index, "web", "sh", "-c", "echo $A").stdout for index in "123"] == ["b\n"] * 3
+
+
+@slow
+def test_an_os_rollout():
+    SHOP.roll_out()
+
+
+@slow
+def test_the_data_outlives_the_project():
+    with serving("down and up", may_fail=True):
+        assert "kept 'shop_pgdata'" in compose("down").stdout
+        assert json.loads(martlet("unit", "list", "--json").stdout) == []
+        compose("up")
+    assert get("/rows") != "[]"
+
+
+def test_volumes_are_deleted_only_on_request():
+    assert len(holders()) == 1
+    refused = subprocess.run(command("compose", "down", "-p", "shop", "-v"), stdin=subprocess.DEVNULL, capture_output=True)
+    assert refused.returncode != 0 and b"--yes" in refused.stderr and "db" in services()
+    compose("down", "--volumes", "--yes")
+    assert holders() == [] and query("volume", "list") == [] and query("secret", "list") == []
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), SHOP.boot)
