@@ -437,7 +437,11 @@ let package = Package(
             ]),
         library(
             "cli/ComposeCommands",
-            ["Compose", "CommandBase", "Daemon", "UnitFiles", "Base", argumentParser]),
+            [
+                "Compose", "Projects", "IngressModel", "Problems", "Plans", "Tickets",
+                "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
+                "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
+            ]),
         library(
             "cli/ServiceCommands",
             [

@@ -85,6 +85,15 @@ private let job = "[X-Martlet]\nJob=yes"
         #expect(cluster.events.last == "\(began + seconds + 3) put shop:a.service")
     }
 
+    @Test func theInstanceThatFailedIsNamedAfterItHasLeft() {
+        var timer = ServiceTimer(UpdatePolicy(), ServiceStatus(state: .starting), at: .zero)
+        timer.observe(
+            ServiceStatus(state: .failing, detail: "exit 1", unit: "a", machine: "m1"), at: .zero)
+        timer.observe(ServiceStatus(state: .failed, detail: "the update has stopped"), at: .zero)
+        #expect(timer.failure(grace: .seconds(9), at: .zero) == "exit 1")
+        #expect(timer.suspect?.machine == "m1")
+    }
+
     @Test func aSelectionHasItsDependencies() {
         var request = DeploymentRequest("shop", shop + [T.service("mail")])
         request.select(["web"])

@@ -29,7 +29,7 @@ def test_one_command_makes_it_an_https_site():
 
 
 def test_an_unchanged_project_changes_nothing():
-    assert "nothing to change" in compose("up").stdout
+    assert "nothing to change" in compose("up", "--no-build").stdout
 
 
 def test_exec_and_logs_reach_the_services():
@@ -49,7 +49,7 @@ def test_a_new_version_replaces_only_what_has_changed():
 
 
 def test_a_broken_version_takes_the_whole_project_back():
-    with edited(FILE, "  cache:\n", "  extra:\n    build: {context: images, target: cache}\n  cache:\n"):
+    with edited(FILE, "  cache:\n", "  extra:\n    image: localhost/shop-cache\n  cache:\n"):
         SHOP.deploy_broken_version("payments + ", "NameError: name 'payments' is not defined")
     assert "extra" not in services()
 

@@ -44,8 +44,10 @@ package struct ClusterHealth {
             if isUsable { view = snapshot.view }
             // A role that is older than the container network misses nothing while that is off.
             let hasNetwork = view.machines.values.contains(where: \.hasNetwork)
-            // Nor is a role that is older than pushed images told of them.
-            let denied = snapshot.denied.filter { ![.pushedImages, .imagePins].contains($0) }
+            // Nor is a role that is older than pushed images and projects told of them.
+            let denied = snapshot.denied.filter {
+                ![.pushedImages, .imagePins, .projects].contains($0)
+            }
             guard denied.contains(where: { $0 != .network || hasNetwork }) else { return }
             gap =
                 "this user may \(isUsable ? "read only a part of" : "not read") the cluster's state; "

@@ -24,6 +24,9 @@ package enum ComposeArguments {
         {
             moved += take(&rest)
         }
+        if verb == "exec", let service = rest.popFirst() {
+            moved += [service] + (service == "--" || rest.first == "--" ? [] : ["--"])
+        }
         return kept + [verb] + moved + rest
     }
 
@@ -35,7 +38,8 @@ package enum ComposeArguments {
         where word.hasPrefix(short) && word != short {
             word = "\(long)=\(word.dropFirst(short.count).trimmingPrefix("="))"
         }
-        guard (names + GlobalOptions.namesWithValue).contains(word), let value = rest.popFirst()
+        guard (names + GlobalOptions.namesWithValue + ["--index"]).contains(word),
+            let value = rest.popFirst()
         else { return [word] }
         return [word, value]
     }

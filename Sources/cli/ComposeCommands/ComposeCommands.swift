@@ -3,14 +3,21 @@
 /// `ComposeOptions` names the project for every verb, and `ComposeArguments` lets those options stand
 /// where Docker has them.
 ///
-/// Imports: `Compose`, `CommandBase`, `UnitFiles`, `Daemon`.
+/// `DeploymentDraft` gathers what `up` deploys, and `ProjectClient` reads and follows a project.
+///
+/// Imports: `Compose`, `Projects`, `ClusterQueries`, `CommandBase`, `UnitFiles`, `Daemon`.
 /// Never: `RPC`, `Store`, another target of commands.
 package import ArgumentParser
 package import CommandBase
 
 package struct ComposeNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
-        noun("compose", "Run the services of a Compose file.", [ComposeConvertVerb.self])
+        noun(
+            "compose", "Run the services of a Compose file.",
+            [
+                ComposeUpVerb.self, ComposeDownVerb.self, ComposeListVerb.self,
+                ComposeLogsVerb.self, ComposeExecVerb.self, ComposeConvertVerb.self,
+            ])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}

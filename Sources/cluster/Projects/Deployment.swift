@@ -109,6 +109,7 @@ struct Deployment {
     private func failure(of service: ProjectService) -> String? {
         let hasCompany = record.services.contains {
             $0.unit != service.unit && $0.step != .notApplied
+                && timers[$0.unit]?.status.state != .completed
         }
         let isOld = service.change == .keep && service.wasFailing
         let grace =
@@ -172,7 +173,7 @@ struct Deployment {
 
     /// The units are restored in the next step, after the log of the failed one has been read.
     private mutating func fail(_ service: ProjectService, _ cause: String) {
-        let status = timers[service.unit]?.status
+        let status = timers[service.unit].map { $0.suspect ?? $0.status }
         (record.phase, record.cause) = (.rollingBack, cause)
         (record.failedUnit, record.failedMachine) = (status?.unit ?? "", status?.machine ?? "")
     }

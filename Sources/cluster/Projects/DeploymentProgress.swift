@@ -84,7 +84,8 @@ package struct DeploymentProgress: Equatable {
             return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
         }
         guard service.change != .keep || !status.isReady else { return nil }
-        let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) healthy" : ""
+        let word = service.change == .update && record.phase == .deploying ? "updated" : "healthy"
+        let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) \(word)" : ""
         let state =
             status.state == .started
             ? "starting" : status.state == .busy ? "running" : "\(status.state)"

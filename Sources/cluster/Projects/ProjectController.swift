@@ -37,7 +37,7 @@ package struct ProjectController {
         let active = view.projects.filter(\.value.isActive).sorted { $0.key < $1.key }
         let earlier = exchange(&timers, with: [:])
         guard !active.isEmpty else { return [] }
-        let judge = ServiceJudge(view)
+        let judge = ServiceJudge(view, isLeader: true)
         return active.compactMap { name, record in
             let key = "\(name)/\(record.id)/\(record.phase)"
             var deployment = Deployment(

@@ -86,8 +86,8 @@ extension ProjectUnitState {
 }
 
 extension ClusterView {
-    /// What a project's commands and its controller read, in addition to `RecordKind.scheduling`.
-    package static let projectKinds = RecordKind.progress + [.projects, .services]
+    /// What a project's commands must read, in addition to `RecordKind.scheduling`.
+    package static let projectKinds = RecordKind.progress + [.projects]
 
     /// The service's instances that are active, in the order of their numbers.
     package func runningInstances(of service: ProjectService) -> [(unit: UnitName, machine: String)]

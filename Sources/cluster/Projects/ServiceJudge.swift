@@ -44,15 +44,19 @@ struct ServiceStatus: Equatable, Sendable {
 struct ServiceJudge {
     private let view: ClusterView
     private let conditions: UnitConditions
-    /// "UNIT/MACHINE" for each instance that gets traffic.
-    private let registered: Set<String>
+    /// "UNIT/MACHINE" for each instance that gets traffic; nil if that is unknown.
+    private let registered: Set<String>?
 
-    init(_ view: ClusterView) {
+    /// A client's role may not read services, so only the leader takes their absence as a fact.
+    init(_ view: ClusterView, isLeader: Bool = false) {
         self.view = view
         conditions = UnitConditions(view)
-        registered = Set(
-            view.instances.lazy.filter { $0.value.condition == .healthy }
-                .map { "\($0.key.unit)/\($0.key.machine)" })
+        registered =
+            !isLeader && view.instances.isEmpty
+            ? nil
+            : Set(
+                view.instances.lazy.filter { $0.value.condition == .healthy }
+                    .map { "\($0.key.unit)/\($0.key.machine)" })
     }
 
     /// Nil if the deployment has not written the service's unit yet, or has removed it.
@@ -143,7 +147,8 @@ struct ServiceJudge {
         switch conditions.condition(of: unit, place) {
         case .exited: return ServiceStatus(state: .completed)
         case .healthy:
-            return !spec.usesServiceChecks || registered.contains("\(unit)/\(place.machine)")
+            return !spec.usesServiceChecks
+                || registered?.contains("\(unit)/\(place.machine)") != false
                 ? ServiceStatus(state: .healthy) : status(.started, "is not registered yet")
         case .crashLoop where report.passesChecks: return status(.started, "is recovering", detail)
         case .crashLoop, .failed: return status(.failing, "keeps failing", detail)

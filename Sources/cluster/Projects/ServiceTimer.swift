@@ -5,6 +5,8 @@ internal import UnitFiles
 /// How long a service has been in its states, as one leader has seen it.
 struct ServiceTimer {
     private(set) var status: ServiceStatus
+    /// The last instance that was down or not healthy. It may have left its machine since.
+    private(set) var suspect: ServiceStatus?
     private let policy: UpdatePolicy
     /// How long an instance may fail its container's check; nil if only the deadline counts.
     private let checkLimit: Instant.Span?
@@ -47,11 +49,17 @@ struct ServiceTimer {
 
     mutating func observe(_ status: ServiceStatus, at now: Instant) {
         self.status = status
+        // An instance that only starts says less than one that has failed.
+        if !status.unit.isEmpty,
+            status.state == .failing || status.unready != nil && suspect?.state != .failing
+        {
+            suspect = status
+        }
         readySince = status.isReady ? readySince ?? now : nil
         startedSince = status.state <= .busy ? startedSince ?? now : nil
         if unready?.unit != status.unready { unready = status.unready.map { ($0, now) } }
         if status.state == .failing { failingSince = failingSince ?? now }
-        if isSteady(at: now) { failingSince = nil }
+        if isSteady(at: now) { (failingSince, suspect) = (nil, nil) }
         if [.pulling, .busy].contains(status.state) || status.healthy > mostHealthy
             || isSteady(at: now)
         {
@@ -82,7 +90,10 @@ struct ServiceTimer {
     func failure(grace: Instant.Span, limit: Instant.Span? = nil, at now: Instant) -> String? {
         guard !status.isReady else { return nil }
         let hasKeptFailing = status.state == .failing && now.since(failingSince ?? now) >= grace
-        if status.state == .failed || hasKeptFailing { return status.detail }
+        if hasKeptFailing { return status.detail }
+        if status.state == .failed {
+            return suspect?.state == .failing ? suspect?.detail : status.detail
+        }
         if let checkLimit, let unready, now.since(unready.since) >= checkLimit {
             return
                 "its healthcheck has not passed in \(checkLimit.words) (raise 'start_period' if it "

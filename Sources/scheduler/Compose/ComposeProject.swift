@@ -93,6 +93,16 @@ package struct ComposeProject {
         return found.values.sorted { $0.name < $1.name }
     }
 
+    package func imageName(of build: ComposeBuild) -> String {
+        build.image ?? "localhost/\(name)-\(build.service.lowercased())"
+    }
+
+    /// The `image` of each service that is not built.
+    package var pulledImages: [(service: String, name: String)] {
+        active.filter { service in !builds.contains { $0.service == service.name } }
+            .compactMap { service in service.node["image"]?.scalar.map { (service.name, $0) } }
+    }
+
     /// Reads a secret's value. Nil for an external one.
     package func content(of secret: ComposeSecret) throws(ComposeError) -> [UInt8]? {
         try ComposeError.catching { try secret.source.content(limit: Limits.secret, workstation) }

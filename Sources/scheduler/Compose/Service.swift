@@ -8,7 +8,7 @@ package struct ComposeDependency: Equatable, Sendable {
 
     package var service: String
     package var condition: Condition
-    /// If not, its failure is only a warning.
+    /// If not, the service may be left out by a profile.
     package var isRequired = true
     /// The dependent service restarts when this one is updated.
     package var restarts = false

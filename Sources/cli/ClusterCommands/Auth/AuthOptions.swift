@@ -103,7 +103,7 @@ package struct PermissionOptions: ParsableArguments {
             machineAccess == nil
         else { throw .usage("--cluster-state takes only 'read' or 'readwrite'") }
         let shared =
-            Timeline.clusterState + [SystemKeys.reboots, SystemKeys.volumes]
+            Timeline.clusterState + [SystemKeys.reboots, SystemKeys.volumes, SystemKeys.projects]
             + (mode == .read ? [] : [SystemKeys.tickets, SystemKeys.networkStatuses])
         let schedulers =
             ([.assignments, .nodes, .health, .network] + RecordKind.progress).map(\.prefix)

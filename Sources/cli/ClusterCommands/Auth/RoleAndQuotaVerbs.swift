@@ -77,15 +77,18 @@ package struct RoleAddVerb: Verb {
                 + "with the whole cluster")
     }
 
-    /// To manage a namespace's units, read their logs and run commands in them.
+    /// To manage a namespace's units, project and secrets, read their logs and run commands in them.
     private static func permissions(unitsOf namespace: String) -> [Permission] {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
-        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes]
+        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes, .projects]
+        let secrets = Permission(
+            prefix: SystemKeys.secrets + Array("\(namespace):".utf8), .readWrite)
+        let writable = [SystemKeys.units, SystemKeys.projects]
         return kinds.prefixes(of: namespace).map {
-            Permission(prefix: $0, $0.starts(with: SystemKeys.units) ? .readWrite : .read)
-        } + tickets + imagePermissions(of: namespace)
+            Permission(prefix: $0, writable.contains(where: $0.starts) ? .readWrite : .read)
+        } + tickets + imagePermissions(of: namespace) + [secrets]
     }
 
     /// Every image can be read, but only those of the namespace can be pushed and removed.

@@ -3,7 +3,6 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import EventLoop
 internal import Problems
 
 package struct ApplicationListVerb: Verb {
@@ -35,19 +34,8 @@ package struct ApplicationListVerb: Verb {
     }
 
     private func table(_ applications: [Application]) -> String {
-        var table = Table(
-            ["NAME", "IMAGE", "STATE", "HEALTHY", "RESTARTS", "AGE", "NOTE"], right: [3, 4])
-        for application in applications {
-            let age = application.since.map {
-                Int64(Loop.wallClock.since($0).nanoseconds / 1_000_000_000)
-            }
-            table.add([
-                application.name, application.image ?? "-", application.state,
-                "\(application.healthy)/\(application.desired)", "\(application.restarts)",
-                age.map { Formatting.time(seconds: $0) } ?? "-",
-                application.update.map { "update: \($0)" } ?? application.job?.summary ?? "",
-            ])
-        }
+        var table = Table(["NAME"] + Application.columns, right: [3, 4])
+        for application in applications { table.add([application.name] + application.cells) }
         return table.text
     }
 }

@@ -40,33 +40,11 @@ package struct UnitJournalVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try session.clusterSnapshot(with: [.jobs])
         let name = try session.resolveUnit(unit, view)
-        if lines > Tickets.Limits.lines {
-            session.note("showing at most \(Tickets.Limits.lines) lines from each machine")
-        }
-        let ticket = CallTicket(lines: lines, follow: follow, json: session.isJSON)
-        let reader = JournalReader(try OperationRunner(session).caller(), name, ticket) { text in
-            let shown =
-                session.isJSON ? text : Array(TerminalText.escape(text, keepingLayout: true).utf8)
-            session.terminal.print(shown)
-            session.terminal.flush()
-        }
-        defer { reader.close() }
-        let interrupt = Interrupt(session)
-        defer { interrupt.close() }
-        reader.connect(at: view, on: machine)
-        if reader.isDone, reader.failures.isEmpty, !follow {
-            throw .failed(
-                "\(view.stateSummary(of: name.description)). "
-                    + "Use --machine to read its logs on a machine where it ran"
-            )
-        }
-        func isOver() -> Bool {
-            interrupt.came || !reader.failures.isEmpty || session.terminal.writeError != nil
-                || (reader.isDone && !follow)
-        }
-        if follow { reader.follow(in: session.namespace, on: machine) }
-        while !isOver() { _ = session.loop.run(for: .seconds(3_600), until: isOver) }
-        if let failure = reader.failures.first { throw CommandError(failure, session) }
+        let printer = JournalPrinter(lines: lines, follow: follow, session)
+        guard try !printer.print([name], view, in: session.namespace, on: machine) else { return }
+        throw .failed(
+            "\(view.stateSummary(of: name.description)). "
+                + "Use --machine to read its logs on a machine where it ran")
     }
 }
 

@@ -13,18 +13,6 @@ extension CommandContext {
             .map(StoredUnitSpec.init)
     }
 
-    func storedUnits(ofAllNamespaces: Bool = false) throws(CommandError) -> [String: StoredUnitSpec]
-    {
-        var known: [String: StoredUnitSpec] = [:]
-        try scan(
-            RecordKind.units.prefix(of: ofAllNamespaces ? nil : namespace)!, "read the unit files"
-        ) { pair in
-            let name = String(decoding: pair.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
-            known[name] = StoredUnitSpec(pair)
-        }
-        return known
-    }
-
     /// The template of an instance; nil for other units.
     func storedTemplate(of name: UnitName) throws(CommandError) -> StoredUnitSpec? {
         guard let template = name.template else { return nil }
@@ -37,20 +25,6 @@ extension CommandContext {
             throw CommandError(refusal)
         }
         throw CommandError(.notStored(name, try clusterSnapshot(of: try scope(of: [name]))))
-    }
-
-    /// A user who is limited to one namespace cannot read the others.
-    func checkPorts(in changes: [UnitChange]) throws(CommandError) {
-        let stored = {
-            (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
-        }
-        let ports = UnitChange.portConflicts(in: changes, stored: stored)
-        let domains = UnitChange.domainConflicts(in: changes, stored: stored) {
-            let pair = try? readKey(SystemKeys.ingressSettings, "read the ingress")
-            return IngressSettings(stored: pair?.value)?.selector.isEmpty == false
-        }
-        if let refusal = ports.refusal ?? domains.refusal { throw .failed(refusal) }
-        for warning in ports.warnings + domains.warnings { note("warning: \(warning)") }
     }
 
     /// Modifies existing units, all or none. `edit` is given each unit's stored spec.

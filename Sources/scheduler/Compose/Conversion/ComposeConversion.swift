@@ -4,7 +4,7 @@ package import UnitFiles
 package struct ComposeConversion: Equatable, Sendable {
     /// What only the cluster knows.
     package struct Inputs: Equatable, Sendable {
-        /// The reference of each built image, by service. One that is missing gets a local name.
+        /// The reference of each built or pushed image, by service. A build without one gets a local name.
         package var images: [String: String]
         /// The stored name of each secret, by `ComposeSecret.name`. The default is that name.
         package var secrets: [String: String]

@@ -13,10 +13,9 @@ extension ServiceConverter {
         let build =
             project.builds.first { $0.service == service.name }
             ?? project.builds.first { isSame($0.image ?? "\(project.dockerName)-\($0.service)") }
-        let built = build.map {
-            context.inputs.images[$0.service] ?? $0.image
-                ?? "localhost/\(project.name)-\($0.service.lowercased())"
-        }
+        let built =
+            build.map { context.inputs.images[$0.service] ?? project.imageName(of: $0) }
+            ?? context.inputs.images[service.name]
         guard let image = built ?? written else {
             throw fail("it needs 'image' or 'build'", at: node.place)
         }
@@ -31,7 +30,7 @@ extension ServiceConverter {
         add("Container", "Image", needsTag ? ServiceConverter.tagged(image) : image, origin)
         switch try node["pull_policy"]?.text() {
         case nil, "missing", "if_not_present", "build": break
-        case "never": if build == nil { add("Container", "Pull", "never", origin) }
+        case "never": if built == nil { add("Container", "Pull", "never", origin) }
         default:
             ignore(["pull_policy"], of: node, "an image's digest stays until the service changes")
         }

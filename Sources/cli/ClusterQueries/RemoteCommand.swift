@@ -1,16 +1,15 @@
 internal import Base
 internal import Client
-internal import ClusterModel
-internal import ClusterQueries
-internal import CommandBase
+package import ClusterModel
+package import CommandBase
 internal import EventLoop
 internal import Glibc
-internal import Tickets
+package import Tickets
 internal import UserOperations
 internal import Wire
 
 /// A command on a machine, with our terminal or our pipes as its own.
-final class RemoteCommand {
+package final class RemoteCommand {
     private let session: CommandContext
     private let client: Client
     /// As in "cannot run a command in 'web.service'".
@@ -25,7 +24,7 @@ final class RemoteCommand {
     private var detachment = DetachSequence()
     private var hasLeft = false
 
-    init(
+    package init(
         _ session: CommandContext, _ what: String, on machine: String, _ view: ClusterView,
         wantsTerminal: Bool
     ) throws(CommandError) {
@@ -44,7 +43,7 @@ final class RemoteCommand {
     }
 
     /// Its exit code is ours.
-    func run(_ purpose: Ticket.Purpose, _ arguments: [String]) throws(CommandError) {
+    package func run(_ purpose: Ticket.Purpose, _ arguments: [String]) throws(CommandError) {
         let ticket = CallTicket(
             arguments: arguments,
             terminal: hasTerminal ? session.variable("TERM") ?? "dumb" : "")

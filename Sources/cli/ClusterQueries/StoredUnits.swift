@@ -1,0 +1,35 @@
+internal import ClusterModel
+package import CommandBase
+package import Plans
+internal import Wire
+
+extension CommandContext {
+    package func storedUnits(ofAllNamespaces: Bool = false) throws(CommandError) -> [String:
+        StoredUnitSpec]
+    {
+        var known: [String: StoredUnitSpec] = [:]
+        try scan(
+            RecordKind.units.prefix(of: ofAllNamespaces ? nil : namespace)!, "read the unit files"
+        ) { pair in
+            let name = String(decoding: pair.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
+            known[name] = StoredUnitSpec(pair)
+        }
+        return known
+    }
+
+    /// A user who is limited to one namespace cannot read the others.
+    package func checkPorts(in changes: [UnitChange], isQuiet: Bool = false) throws(CommandError) {
+        let stored = {
+            (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
+        }
+        let ports = UnitChange.portConflicts(in: changes, stored: stored)
+        let domains = UnitChange.domainConflicts(in: changes, stored: stored) {
+            let pair = try? readKey(SystemKeys.ingressSettings, "read the ingress")
+            return IngressSettings(stored: pair?.value)?.selector.isEmpty == false
+        }
+        if let refusal = ports.refusal ?? domains.refusal { throw .failed(refusal) }
+        for warning in ports.warnings + domains.warnings where !isQuiet {
+            note("warning: \(warning)")
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterModel
+internal import ClusterQueries
+package import CommandBase
+internal import EventLoop
+internal import Plans
+internal import Projects
+internal import UnitFiles
+internal import Wire
+
+package struct ComposeDownVerb: Verb {
+    package static let examples = [
+        Example("Remove the services, and keep their data", "martlet compose down"),
+        Example("Delete the data too", "martlet compose down -p shop --volumes --yes"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "down", "Stop and remove the services of a Compose project.",
+            more: """
+                A service stops after those that depend on it. The secrets that 'up' has stored are \
+                deleted. Volumes stay, and the next 'up' starts on them, unless --volumes is given; \
+                that needs the permission for 'martlet machine shell'.
+                """)
+    }
+    @OptionGroup(title: "Project options") package var project: ComposeOptions
+    @Flag(name: .shortAndLong, help: "Also delete the project's volumes, except external ones.")
+    package var volumes = false
+    @Flag(help: "Do not ask before volumes are deleted.") package var yes = false
+    /// Docker's flag for what this command does anyway.
+    @Flag(help: .hidden) package var removeOrphans = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let client = ProjectClient(try project.name(session), session)
+        let before = try client.read()
+        let services = before.projects[client.name]?.services ?? []
+        let names = before.projects[client.name]?.volumes ?? []
+        if volumes, !names.isEmpty {
+            _ = try plan(client, before)
+            try session.confirm(yes, "delete \(Formatting.names(names)) with all data".printable)
+        }
+        try remove(client)
+        let offline = Set(services.flatMap(before.machines(of:))).filter {
+            before.machines[$0] == nil
+        }.sorted()
+        if !offline.isEmpty {
+            session.note("services may keep running on \(Formatting.names(offline)) while offline")
+        }
+        if volumes, !names.isEmpty { try deleteVolumes(client, confirmed: names) }
+        let state =
+            services.isEmpty
+            ? "project '\(client.name)' is not deployed" : "removed project '\(client.name)'"
+        session.print(
+            Rendering.object([
+                ("project", .string(client.name)),
+                ("services", .array(services.map { .string($0.name) })),
+                ("kept_volumes", .array((volumes ? [] : names).map(JSON.string))),
+                ("deleted_volumes", .array((volumes ? names : []).map(JSON.string))),
+            ]),
+            or: state
+                + (names.isEmpty
+                ? "" : "; \(volumes ? "deleted" : "kept") \(Formatting.names(names))").printable)
+    }
+
+    private func remove(_ client: ProjectClient) throws(CommandError) {
+        var record: ProjectRecord?
+        try client.session.commit("remove project '\(client.name)'") { () throws(CommandError) in
+            let view = try client.read()
+            let removal = try planned { () throws(PlanRefusal) in
+                try ProjectRemoval(of: client.name, view, id: Loop.seed(), at: Loop.wallClock)
+            }
+            record = removal.record
+            return removal.writes
+        }
+        guard let record else { return }
+        client.recordRequest(
+            "remove", units: record.services.compactMap { UnitName(exactly: $0.unit) })
+        try client.follow(record)
+    }
+
+    private func plan(_ client: ProjectClient, _ view: ClusterView) throws(CommandError)
+        -> ProjectVolumes
+    {
+        try planned { () throws(PlanRefusal) in try ProjectVolumes(of: client.name, view) }
+    }
+
+    private func deleteVolumes(_ client: ProjectClient, confirmed: [String]) throws(CommandError) {
+        let (session, view) = (client.session, try client.read())
+        guard view.projects[client.name]?.services.isEmpty != false,
+            view.projects[client.name]?.volumes ?? confirmed == confirmed
+        else {
+            throw .failed("project '\(client.name)' was deployed again, so its volumes are kept")
+        }
+        let volumes = try plan(client, view)
+        var done: Set<String> = []
+        var failures = volumes.offline.map {
+            "'\($0)' is offline; if it is gone for good, give its copies up with 'martlet volume abandon'"
+        }
+        for (machine, command) in volumes.deletions {
+            session.terminal.show(bar: "deleting the volumes on \(machine)")
+            do throws(CommandError) {
+                let exit = try MachineShell(machine, view, session).run(command) { _ in true }
+                guard exit.code == 0 else { throw .failed("on '\(machine)': \(exit.message)") }
+                done.insert(machine)
+            } catch {
+                failures.append(error.message)
+            }
+        }
+        session.terminal.eraseBar()
+        client.recordRequest("delete the volumes of", units: [])
+        if try !session.commit("forget the volumes", volumes.writes(afterDeletingOn: done)) {
+            failures.append("the project was deployed again meanwhile")
+        }
+        guard let failure = failures.first else { return }
+        throw .failed(
+            "cannot delete all volumes of '\(client.name)': \(failure). Run this command again")
+    }
+}

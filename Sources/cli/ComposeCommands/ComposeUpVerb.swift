@@ -1,0 +1,118 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterModel
+internal import ClusterQueries
+package import CommandBase
+internal import Compose
+internal import EventLoop
+internal import Plans
+internal import Projects
+internal import UnitFiles
+internal import Wire
+
+package struct ComposeUpVerb: Verb {
+    package static let examples = [
+        Example("Deploy compose.yaml", "martlet compose up"),
+        Example("Show what would change", "martlet compose up --dry-run"),
+        Example("Deploy one service and its dependencies", "martlet compose up web"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "up", "Deploy a Compose project, and wait until it is healthy.",
+            more: """
+                Builds and pushes the images, and updates the services that have changed, in the \
+                order of 'depends_on'. If a service does not become healthy, the whole project \
+                returns to its previous version. The cluster does this by itself, so the deployment \
+                goes on if the command is interrupted.
+                """)
+    }
+    @OptionGroup(title: "Project options") package var project: ComposeOptions
+    @Argument(help: "Deploy only these services and their dependencies.")
+    package var services: [String] = []
+    @Flag(help: "Print the changes without making them. Nothing is built.")
+    package var dryRun = false
+    @Flag(help: "Use the images that were pushed before, instead of building them.")
+    package var noBuild = false
+    @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
+    package var removeOrphans = false
+    @Flag(help: "Do not wait for the deployment.") package var noBlock = false
+    /// Docker's flags for what this command does anyway.
+    @Flag(name: [.short, .long], help: .hidden) package var detach = false
+    @Flag(help: .hidden) package var build = false
+    @Flag(help: .hidden) package var wait = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        guard !build || !noBuild else { throw .usage("--build and --no-build cannot be combined") }
+        let project = try project.load(session, services: services)
+        let client = ProjectClient(project.name, session)
+        var draft = try DeploymentDraft(project, only: services, client)
+        draft.removesOrphans = removeOrphans
+        // A build can take long, so whatever else can fail comes first.
+        _ = try draft.plan(isQuiet: false)
+        try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
+        var plan = try draft.plan()
+        if !dryRun {
+            var isFirst = true
+            try session.commit("deploy project '\(project.name)'") { () throws(CommandError) in
+                if !exchange(&isFirst, with: false) { plan = try draft.plan() }
+                return plan.writes
+            }
+            if !plan.writes.isEmpty {
+                client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
+            }
+        }
+        show(plan, of: project, session)
+        guard !dryRun, !noBlock else {
+            if session.isJSON { session.print(json(plan, project.name, [])) }
+            return
+        }
+        if plan.record.isActive { try client.follow(plan.record) }
+        let domains = try DomainWait(client).run()
+        session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
+        if let failure = domains.failure { throw .failed(failure) }
+    }
+
+    private func show(_ plan: DeploymentPlan, of project: ComposeProject, _ session: CommandContext)
+    {
+        if !plan.orphans.isEmpty {
+            session.note(
+                "warning: \(Formatting.names(plan.orphans)) is no longer in the file, and keeps "
+                    + "running. Remove it with --remove-orphans")
+        }
+        if dryRun, !noBuild, !project.builds.isEmpty {
+            session.note(
+                "a build may also change \(Formatting.names(project.builds.map(\.service)))")
+        }
+        guard !session.isJSON else { return }
+        var table = Table(["SERVICE", "ACTION", "CHANGES"])
+        let changed = plan.entries.filter { $0.action != nil }
+        for entry in changed {
+            table.add([
+                entry.service.name, entry.action ?? "", entry.changes.joined(separator: ", "),
+            ])
+        }
+        let isJoined = plan.writes.isEmpty && plan.record.isActive
+        session.terminal.print(
+            isJoined
+                ? "this version is being deployed already"
+                : changed.isEmpty ? "nothing to change" : table.text)
+        session.terminal.flush()
+    }
+
+    private func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String]) -> JSON {
+        let changes = plan.entries.compactMap { entry in
+            entry.action.map {
+                Rendering.object([
+                    ("service", .string(entry.service.name)), ("unit", .string(entry.service.unit)),
+                    ("action", .string($0)), ("changes", .array(entry.changes.map(JSON.string))),
+                ])
+            }
+        }
+        return Rendering.object([
+            ("project", .string(name)), ("version", .integer(Int64(clamping: plan.record.version))),
+            ("changes", .array(changes)), ("urls", .array(urls.map(JSON.string))),
+        ])
+    }
+}

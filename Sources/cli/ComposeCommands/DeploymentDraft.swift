@@ -1,0 +1,133 @@
+internal import Base
+internal import ClusterModel
+internal import ClusterQueries
+internal import CommandBase
+internal import Compose
+internal import EventLoop
+internal import Plans
+internal import Projects
+internal import UnitFiles
+internal import Wire
+
+/// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
+struct DeploymentDraft {
+    var removesOrphans = false
+    private let project: ComposeProject
+    private let client: ProjectClient
+    /// The services to deploy.
+    private var selected: Set<String>
+    private var secrets: [(name: String, value: [UInt8])] = []
+    private var images: [String: String] = [:]
+
+    private var session: CommandContext { client.session }
+
+    init(_ project: ComposeProject, only services: [String], _ client: ProjectClient)
+        throws(CommandError)
+    {
+        (self.project, self.client) = (project, client)
+        selected = Set(services.isEmpty ? project.services : services)
+        for secret in project.secrets {
+            let value = try reporting(client.session) { () throws(ComposeError) in
+                try project.content(of: secret)
+            }
+            if let value { secrets.append((secret.name, value)) }
+        }
+    }
+
+    /// With `mayBeMissing`, an image that was never pushed keeps its local name.
+    mutating func findImages(building: Bool, mayBeMissing: Bool) throws(CommandError) {
+        let push = try ImagePush(session, in: project.name, collectsWhenUnused: true)
+        // With its digest in the unit, an image that is pushed again under its tag is a change.
+        for (service, name) in project.pulledImages where selected.contains(service) {
+            images[service] = try push.find(name)
+        }
+        var built: [(recipe: ImagePush.Build, name: String)] = []
+        for build in project.builds where selected.contains(build.service) {
+            let name = project.imageName(of: build)
+            guard building else {
+                images[build.service] = try push.find(name)
+                if images[build.service] != nil || mayBeMissing { continue }
+                throw .failed(
+                    "the cluster has no image '\(name)' for '\(build.service)'. Leave out --no-build"
+                )
+            }
+            let recipe = ImagePush.Build(build)
+            let outcome: ImagePush.Outcome
+            if let same = built.first(where: { $0.recipe == recipe }) {
+                outcome = try push.push(local: same.name, as: name)
+            } else {
+                session.note("building '\(build.service)'")
+                outcome = try push.build(recipe, as: name)
+                built.append((recipe, name))
+            }
+            session.note("pushed '\(name)': \(outcome.summary)")
+            images[build.service] = outcome.reference
+        }
+    }
+
+    /// Reads the cluster, and plans. Warnings are printed unless `isQuiet`.
+    mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
+        let view = try client.read()
+        var request = DeploymentRequest(project.name, [])
+        request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
+        let inputs = ComposeConversion.Inputs(
+            images: images, secrets: request.secrets.names,
+            volumes: view.volumeNames(ofProject: project.name))
+        let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
+        let units = try (isQuiet ? reporting(session, convert) : project.convert(inputs, session))
+            .units
+        request.services = units.map(DeploymentRequest.Service.init)
+        request.unselected = Set(project.inactiveServices)
+        request.removesOrphans = removesOrphans
+        request.select(selected)
+        selected = Set(request.services.map(\.name))
+        let plan = try planned { () throws(PlanRefusal) in
+            try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
+        }
+        try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
+        return plan
+    }
+
+    private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {
+        guard !project.secrets.isEmpty else { return ProjectSecrets() }
+        let prefix = SystemKeys.secrets + Array("\(project.name):".utf8)
+        var stored: [String: [UInt8]] = [:]
+        try session.scan(prefix, "read the secrets of '\(project.name)'") {
+            stored[String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)] = $0.value
+        }
+        if let missing = project.secrets.first(where: { $0.isExternal && stored[$0.name] == nil }) {
+            throw .failed(
+                "the external secret '\(missing.name)' does not exist. "
+                    + "Try 'martlet secret put \(project.name):\(missing.name) FILE'")
+        }
+        return ProjectSecrets(secrets, stored: stored, owned: owned)
+    }
+}
+
+extension DeploymentRequest.Service {
+    fileprivate init(_ unit: ComposeConversion.Unit) {
+        let dependencies = unit.dependencies.map { dependency in
+            let condition: DependencyCondition =
+                switch dependency.condition {
+                case .started: .serviceStarted
+                case .healthy: .serviceHealthy
+                case .completed: .serviceCompleted
+                }
+            return ServiceDependency(service: dependency.service, condition: condition)
+        }
+        self.init(
+            unit.service, unit: unit.name, text: unit.text, dependencies: dependencies,
+            restartsWith: unit.dependencies.filter(\.restarts).map(\.service),
+            externalVolumes: unit.externalVolumes)
+    }
+}
+
+extension ImagePush.Build {
+    fileprivate init(_ build: ComposeBuild) {
+        self.init(
+            context: build.context,
+            dockerfile: build.inlineDockerfile.map { .inline($0) }
+                ?? build.dockerfile.map { .path($0) } ?? .standard,
+            arguments: build.arguments, target: build.target, options: build.options)
+    }
+}

@@ -1,0 +1,115 @@
+internal import Base
+internal import Client
+internal import ClusterModel
+internal import ClusterOperations
+internal import ClusterQueries
+internal import CommandBase
+internal import EventLoop
+internal import Projects
+internal import UnitFiles
+internal import Wire
+
+/// Reads and follows one project in the cluster.
+struct ProjectClient {
+    let name: String
+    let session: CommandContext
+
+    /// A deployment that has not changed for this long is shown again, and so is a lost store.
+    private static let reminder = Instant.Span.seconds(30)
+
+    init(_ name: String, _ session: CommandContext) { (self.name, self.session) = (name, session) }
+
+    private var kinds: [RecordKind] { RecordKind.scheduling + ClusterView.projectKinds }
+
+    /// The namespace to read. Assignments and other namespaces are read only if the role allows it.
+    func scope() throws(CommandError) -> String? {
+        try session.mayRead(SystemKeys.assignments, "read project '\(name)'") ? nil : name
+    }
+
+    func read() throws(CommandError) -> ClusterView {
+        let reader = ClusterReader(
+            kinds, optional: [.services, .volumes, .network, .health], in: try scope())
+        return try session.read(reader, "read project '\(name)'").view
+    }
+
+    /// The project's services that `names` select, or all.
+    func services(_ names: [String], in view: ClusterView) throws(CommandError) -> [ProjectService]
+    {
+        let all = view.projects[name]?.services ?? []
+        guard !all.isEmpty else {
+            let others = view.projects.filter { !$1.services.isEmpty }.keys.sorted()
+            throw .failed(
+                "project '\(name)' is not deployed. "
+                    + (others.isEmpty
+                        ? "Try 'martlet compose up'" : "Choose \(Formatting.names(others)) with -p")
+            )
+        }
+        if let unknown = names.first(where: { name in !all.contains { $0.name == name } }) {
+            throw .failed(
+                "project '\(name)' has no service '\(unknown.printable)'; it has "
+                    + Formatting.names(all.map(\.name)))
+        }
+        return all.filter { names.isEmpty || names.contains($0.name) }
+    }
+
+    /// Whether the user's role shows the ingress.
+    func seesDomains() throws(CommandError) -> Bool {
+        try session.mayRead(SystemKeys.network, "read the domains")
+    }
+
+    func recordRequest(_ verb: String, units: [UnitName]) {
+        session.recordRequest(
+            "\(verb) project '\(name)'", machine: "", units: units.map(\.description),
+            at: Loop.wallClock)
+    }
+
+    /// Calls `isOver` with each new state of the cluster. Returns false if the time is up first.
+    func watch(
+        for span: Instant.Span?, with more: [RecordKind] = [], remind: () -> Void = {},
+        until isOver: (ClusterView) -> Bool
+    ) throws(CommandError) -> Bool {
+        let mirror = ClusterMirror(
+            try session.client(), kinds, optional: [.services] + more, in: try scope())
+        defer { mirror.close() }
+        let end = span.map { session.loop.now + $0 } ?? .never
+        while session.loop.now < end, !session.loop.isStopping {
+            let pause = min(ProjectClient.reminder, end.since(session.loop.now))
+            if session.loop.run(
+                for: pause, until: { mirror.staleness == nil && isOver(mirror.view) })
+            {
+                return true
+            }
+            guard let reason = mirror.staleness else {
+                remind()
+                continue
+            }
+            session.note("cannot follow project '\(name)': \(reason); retrying")
+        }
+        return false
+    }
+
+    /// Shows the progress until the deployment or removal has ended, and throws unless it has succeeded.
+    func follow(_ record: ProjectRecord) throws(CommandError) {
+        let display = DeploymentDisplay(session)
+        var outcome: DeploymentProgress.Outcome?
+        defer { session.terminal.eraseBar() }
+        _ = try watch(for: session.globalOptions.timeout?.span, remind: display.remind) { view in
+            let progress = DeploymentProgress(of: name, record, view)
+            display.show(progress)
+            outcome = progress.outcome
+            return outcome != nil
+        }
+        switch outcome {
+        case .succeeded?: return
+        case .failed(let message, let log)?:
+            session.terminal.eraseBar()
+            if !log.isEmpty { session.note("the last log lines of the service that failed:") }
+            for line in log { session.terminal.printError("  " + TerminalText.escape(line)) }
+            throw .failed(TerminalText.escape(message))
+        case nil:
+            throw .failed(
+                "timed out waiting for project '\(name)'\(display.open.map { ": \($0)" } ?? ""). "
+                    + "The cluster goes on; see 'martlet compose ps'")
+        }
+    }
+}
