@@ -12,7 +12,7 @@ GUARDED = "10.99.0.254:5002"
 # Stands for Amazon's CLI. It prints what the machine's file holds.
 CLI = b"""\
 #!/bin/sh
-[ "$*" = "ecr get-login-password --region eu-west-1" ] && cat /root/.aws/password
+[ "$*" = "ecr get-login-password --region eu-west-1" ] && cat "$AWS_SHARED_CREDENTIALS_FILE"
 """
 
 
@@ -25,14 +25,13 @@ def recipe():
 
 
 def set_password(password):
-    write("n1", "/root/.aws/password", password + "\n")
+    write("n1", "/etc/aws/credentials", password + "\n")
     return save("password", password)
 
 
 def setup():
     start(1)
     rig("outside", sys.executable, __file__, "--push-cli")
-    node("n1", "mkdir", "-p", "/root/.aws")
     rig("spawn", sys.executable, ROOT / "Tests/Rig/guarded_registry.py", "5002", REGISTRY, set_password("first"))
     martlet("provision", "apply", save("recipe.yaml", recipe()), "--machines", "all", "--soak", "1s")
 
@@ -63,7 +62,7 @@ def test_a_rate_limit_is_named_before_podman_gives_up():
 
 @slow
 def test_a_failing_password_command_is_named():
-    node("n1", "rm", "/root/.aws/password")
+    node("n1", "rm", "/etc/aws/credentials")
     status = cause_of(f"{GUARDED}/web:1")
     assert "credential helper failed" in status and "No such file" in status, status
 

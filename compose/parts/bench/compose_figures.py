@@ -150,12 +150,12 @@ class Swarm:
             service.setdefault("deploy", {})["endpoint_mode"] = "dnsrr"
             if "schedule" in service.pop("x-martlet", {}):
                 service["deploy"]["replicas"] = 0
-        write("n1", "/root/compose.yaml", yaml.safe_dump(project))
-        write("n1", "/root/db-password.txt", "secret\n")
+        write("n1", "/opt/compose.yaml", yaml.safe_dump(project))
+        write("n1", "/opt/db-password.txt", "secret\n")
 
     def up(self) -> None:
         # Docker's own wait adds 5 s for each service. A task counts as running once it is healthy.
-        self.docker("stack", "deploy", "--detach", "--compose-file", "/root/compose.yaml", "shop")
+        self.docker("stack", "deploy", "--detach", "--compose-file", "/opt/compose.yaml", "shop")
 
         def is_running() -> bool:
             counts = [text.split("/") for text in self.docker("service", "ls", "--format", "{{.Replicas}}").split()]
