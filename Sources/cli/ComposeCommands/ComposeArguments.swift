@@ -1,6 +1,7 @@
 internal import CommandBase
 
-/// Accepts the options of `ComposeOptions` before the verb, as in `martlet compose -f shop.yaml up`.
+/// Accepts the options of `ComposeOptions` before the verb, as in `martlet compose -f shop.yaml
+/// up`.
 ///
 /// The parser knows `-f` only as `--file`, because after `logs` it means `--follow`.
 package enum ComposeArguments {

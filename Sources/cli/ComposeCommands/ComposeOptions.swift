@@ -7,22 +7,26 @@ package struct ComposeOptions: ParsableArguments {
     @Option(
         name: .customLong("file"),
         help: ArgumentHelp(
-            "A Compose file, or '-' for standard input; also -f. May be repeated, and later files override "
-                + "earlier ones. Default: COMPOSE_FILE, then compose.yaml or docker-compose.yml with its override file.",
+            "A Compose file, or '-' for standard input; also -f. May be repeated, and later files "
+                + "override "
+                + "earlier ones. Default: COMPOSE_FILE, then compose.yaml or docker-compose.yml "
+                + "with its override file.",
             valueName: "file"))
     package var files: [String] = []
 
     @Option(
         name: [.customShort("p"), .customLong("project-name")],
         help: ArgumentHelp(
-            "The project's name, which is its namespace. Default: --namespace, COMPOSE_PROJECT_NAME, the file's "
+            "The project's name, which is its namespace. Default: --namespace, "
+                + "COMPOSE_PROJECT_NAME, the file's "
                 + "'name', then the name of the project's directory.", valueName: "name"))
     package var projectName: String?
 
     @Option(
         name: .customLong("env-file"),
         help: ArgumentHelp(
-            "A file of variables for the Compose files. May be repeated. Default: .env in the project's directory.",
+            "A file of variables for the Compose files. May be repeated. Default: .env in the "
+                + "project's directory.",
             valueName: "file"))
     package var environmentFiles: [String] = []
 

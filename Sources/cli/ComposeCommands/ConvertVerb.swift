@@ -16,8 +16,8 @@ package struct ComposeConvertVerb: Verb {
         entry(
             "convert", "Print the Quadlet units of a Compose project.",
             more: """
-                Needs no cluster, builds no image and reads no secret. The units do not have the order of \
-                'depends_on', which only 'martlet compose up' keeps; a comment shows it.
+                Needs no cluster, builds no image and reads no secret. The units do not have the \
+                order of 'depends_on', which only 'martlet compose up' keeps; a comment shows it.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions

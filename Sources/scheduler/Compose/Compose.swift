@@ -8,11 +8,14 @@
 ///   `BindMounts` decides whether a path of the workstation holds files to send or data to keep.
 ///
 /// Invariants:
-/// - A file means what it means to Docker Compose; Tests/Differential/compose_config.py compares them.
+/// - A file means what it means to Docker Compose; Tests/Differential/compose_config.py compares
+///   them.
 /// - Every key is converted, warned about or refused, with its file and line.
-/// - A unit's text depends only on the project's content, and not on its folder or its line numbers.
+/// - A unit's text depends only on the project's content, and not on its folder or its line
+///   numbers.
 /// - Every unit has passed `UnitSubmission`.
-/// - Only `ComposeError` is thrown. The inner functions do not declare that, for their closures' sake.
+/// - Only `ComposeError` is thrown. The inner functions do not declare that, for their closures'
+///   sake.
 ///
 /// Imports: `YAML`, `UnitFiles`, `Containers`, `Fleet`, `Wire`, `Base`. Never: the store, the file
 /// system, the order in which services start.
@@ -41,7 +44,8 @@ package struct ComposeMessage: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Why a project cannot be read or converted: at least one message, and at most one for each service.
+/// Why a project cannot be read or converted: at least one message, and at most one for each
+/// service.
 package struct ComposeError: Error, Equatable, Sendable, CustomStringConvertible {
     package var messages: [ComposeMessage]
 

@@ -51,6 +51,11 @@ package struct ComposeBuild: Equatable, Sendable {
             return nil
         }
         options = try ComposeBuild.options(node) + ComposeBuild.secrets(node, project)
+        let platforms = try owner.node["platform"].map { [$0] } ?? node.items("platforms")
+        if let platform = platforms.first { options.append("--platform=\(try platform.text())") }
+        for other in platforms.dropFirst() {
+            messages.warn("only the first of 'platforms' is built", at: other.place)
+        }
         for ignored in ComposeBuild.ignored.compactMap({ node[$0] }) {
             messages.warn("'\(ignored.key)' of 'build' has no effect", at: ignored.place)
         }
@@ -70,8 +75,6 @@ package struct ComposeBuild: Equatable, Sendable {
         }
         if let network = node["network"] { words.append("--network=\(try network.text())") }
         if let size = node["shm_size"] { words.append("--shm-size=\(try size.bytes())") }
-        let platforms = try node.items("platforms").map { try $0.text() }
-        if platforms.count == 1 { words.append("--platform=\(platforms[0])") }
         let agents =
             try node["ssh"]?.mapping?.entries.map { name, path in
                 path.scalar.map { "\(name)=\($0)" } ?? name

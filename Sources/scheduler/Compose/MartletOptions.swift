@@ -55,7 +55,7 @@ struct MartletOptions {
                 throw value.error(
                     "unknown key '\(key)' in 'x-martlet'"
                         + (advice.isEmpty
-                            ? "; expected domains, port, schedule, an option of [X-Martlet] or a section"
+                            ? "; expected domains, port, schedule, a unit option or a section"
                             : advice))
             }
         }
@@ -67,7 +67,8 @@ struct MartletOptions {
         let isOneWord = rule.unicodeScalars.allSatisfy { $0 > " " && !$0.isOne(of: "\\\"") }
         guard isOneWord, !rule.isEmpty, !rule.fields("/")[0].contains(":") else {
             throw node.error(
-                "invalid domain '\(rule)': expected HOST or HOST/PATH; for a port, write {domain: HOST, port: PORT}"
+                "invalid domain '\(rule)': expected HOST or HOST/PATH; for a port, write {domain: "
+                    + "HOST, port: PORT}"
             )
         }
         let port = try node["port"].map { UInt16(try $0.integer(1...65_535)) }

@@ -36,7 +36,8 @@ struct Service {
         label = name.unicodeScalars.split(separator: ".").map(\.string).joined(separator: "-")
         guard Service.isLabel(label) else {
             throw node.error(
-                "invalid service name '\(name)': use up to \(Limits.name) letters, digits, '_' and '-'"
+                "invalid service name '\(name)': use up to \(Limits.name) letters, digits, '_' and "
+                    + "'-'"
             )
         }
         options = try MartletOptions(node["x-martlet"])
@@ -78,7 +79,8 @@ struct Service {
             }
             if other.options.isScheduled || other.replicas == 0 {
                 messages.warn(
-                    "service '\(name)' does not wait for '\(other.name)', which has a schedule or no replicas",
+                    "service '\(name)' does not wait for '\(other.name)', which has a schedule or "
+                        + "no replicas",
                     at: place)
                 continue
             }
@@ -130,7 +132,8 @@ struct Service {
         guard let owner = services.first(where: { $0.node["container_name"]?.scalar == parts[1] })
         else {
             throw entry.error(
-                "'\(entry.key)' names the container '\(parts[1])', which is not of this project and "
+                "'\(entry.key)' names the container '\(parts[1])', which is not of this project "
+                    + "and "
                     + "may be on any machine; add it as a service")
         }
         return owner.name

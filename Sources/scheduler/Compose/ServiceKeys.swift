@@ -1,14 +1,14 @@
 /// The keys of a service in the Compose specification, by what becomes of them.
 enum ServiceKeys {
     private static let converted = """
-        annotations build cap_add cap_drop cgroup command configs container_name cpu_period cpu_quota
-        cpu_shares cpus cpuset depends_on deploy device_cgroup_rules devices dns dns_opt dns_search
-        entrypoint env_file environment expose extends extra_hosts gpus group_add healthcheck hostname
-        image init ipc label_file labels links logging mem_limit mem_reservation memswap_limit
-        network_mode networks oom_score_adj pid pids_limit ports post_start pre_stop privileged profiles
-        pull_policy read_only restart runtime scale secrets security_opt shm_size stdin_open
-        stop_grace_period stop_signal sysctls tmpfs tty ulimits user userns_mode uts volumes
-        volumes_from working_dir x-martlet
+        annotations build cap_add cap_drop cgroup command configs container_name cpu_period
+        cpu_quota cpu_shares cpus cpuset depends_on deploy device_cgroup_rules devices dns dns_opt
+        dns_search entrypoint env_file environment expose extends extra_hosts gpus group_add
+        healthcheck hostname image init ipc label_file labels links logging mem_limit
+        mem_reservation memswap_limit network_mode networks oom_score_adj pid pids_limit platform
+        ports post_start pre_stop privileged profiles pull_policy read_only restart runtime scale
+        secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty
+        ulimits user userns_mode uts volumes volumes_from working_dir x-martlet
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
     /// Keys without an effect, and why.
@@ -25,7 +25,6 @@ enum ServiceKeys {
         (["domainname"], "give the whole name in 'hostname'"),
         (["external_links"], "a service of another project is reached as SERVICE.PROJECT"),
         (["mac_address"], "the cluster assigns addresses"),
-        (["platform"], "each machine pulls the image for its own architecture"),
         (["pull_refresh_after"], "an image's digest stays until the service changes"),
         (["storage_opt"], "containers have no disk quota"),
     ]

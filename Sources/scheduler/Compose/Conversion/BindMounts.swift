@@ -8,12 +8,15 @@ struct BindMounts {
         case volume
         /// One file of data, such as a database, which is kept in a state directory.
         case dataFile
+        /// A folder that is empty or missing, and that no service writes to.
+        case emptyFolder
         /// A file that does not exist.
         case nothing
     }
 
     private var uses: [String: Use] = [:]
     private let workstation: Workstation
+    private let directory: String
 
     /// Files that only keep an empty folder in a repository.
     private static let placeholders = [
@@ -30,13 +33,13 @@ struct BindMounts {
         "state", "library", "downloads",
     ]
     private static let fileSuffixes = """
-        cfg cnf conf config crt env hcl html ini js json key php pem properties py rb sh sql template toml ts
-        txt xml yaml yml
+        cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
+        template tmpl toml ts txt xml yaml yml
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
     init(_ mounts: [Mount], of project: ComposeProject, volumes: Set<String>, _ messages: Messages)
     {
-        workstation = project.workstation
+        (workstation, directory) = (project.workstation, project.directory)
         var users: [String: [Mount]] = [:]
         for mount in mounts {
             if case .local(let path, _) = mount.source { users[path, default: []].append(mount) }
@@ -46,16 +49,16 @@ struct BindMounts {
             guard case .local(let path, let volume) = mount.source, uses[path] == nil else {
                 continue
             }
-            let writers = users[path, default: []].filter { !$0.isReadOnly }
-            let use = use(of: path, writers: writers, hasVolume: volumes.contains(volume))
+            let use = use(of: path, users: users[path] ?? [], hasVolume: volumes.contains(volume))
             uses[path] = use
             report(
                 use, of: path, volume: volume, exists: volumes.contains(volume),
                 at: mount.node.place, messages)
-            guard use == .volume else { continue }
+            guard use == .volume || use == .emptyFolder else { continue }
             if let other = kept.first(where: { Path.overlap($0, path) }) {
                 messages.warn(
-                    "'\(shown(path))' and '\(shown(other))' are separate volumes, and neither shows the other's "
+                    "'\(shown(path))' and '\(shown(other))' are kept apart, and neither shows the "
+                        + "other's "
                         + "files; mount the same folder in both places", at: mount.node.place)
             }
             kept.append(path)
@@ -71,24 +74,27 @@ struct BindMounts {
 
     // MARK: Deciding
 
-    private func use(of path: String, writers: [Mount], hasVolume: Bool) -> Use {
+    private func use(of path: String, users: [Mount], hasVolume: Bool) -> Use {
+        let writers = users.filter { !$0.isReadOnly }
         let isDataFile = BindMounts.isDataFile(path) && !writers.isEmpty
+        let whenEmpty: Use = writers.isEmpty && !hasVolume ? .emptyFolder : .volume
         switch workstation.kind(path) {
         case .file, .special: return isDataFile ? .dataFile : .files
         case .missing:
-            return isDataFile ? .dataFile : BindMounts.looksLikeFile(path) ? .nothing : .volume
+            let isFile = ([path] + users.map(\.target)).contains(where: BindMounts.looksLikeFile)
+            return isDataFile ? .dataFile : isFile && !hasVolume ? .nothing : whenEmpty
         case .unreadable: return writers.isEmpty ? .files : .volume
         case .folder:
             guard let names = contents(of: path) else { return writers.isEmpty ? .files : .volume }
-            if names.isEmpty { return .volume }
+            if names.isEmpty { return whenEmpty }
             guard !writers.isEmpty else { return .files }
             let hasDatabase = names.contains {
                 BindMounts.isDataFile($0) && Path.suffix($0) != "log"
             }
-            let isData =
-                hasVolume || hasDatabase
-                || writers.contains { BindMounts.isData(path, at: $0.target) }
-            return isData ? .volume : .files
+            let hasOnlyProject =
+                path == directory && names.allSatisfy { $0 == ".env" || $0.contains("compose.") }
+            let isData = writers.contains { BindMounts.isData(path, at: $0.target) }
+            return hasVolume || hasDatabase || hasOnlyProject || isData ? .volume : .files
         }
     }
 
@@ -134,10 +140,13 @@ struct BindMounts {
         case .nothing:
             messages.warn(
                 "'\(name)' does not exist, so nothing is mounted; create the file", at: place)
+        case .emptyFolder:
+            messages.warn("'\(name)' is empty or missing, so an empty folder is mounted", at: place)
         case .files:
             guard exists else { return }
             messages.warn(
-                "'\(name)' is now sent with the unit, and the volume '\(volume)' that it was is not used",
+                "'\(name)' is now sent with the unit, and the volume '\(volume)' that it was is "
+                    + "not used",
                 at: place)
         case .volume, .dataFile:
             let isEmpty =
@@ -150,8 +159,10 @@ struct BindMounts {
                 return messages.note("'\(name)' becomes the volume '\(volume)'", at: place)
             }
             messages.warn(
-                "'\(name)' is data, and becomes the volume '\(volume)'\(exists ? "" : ", which starts empty"): "
-                    + "what it holds here is not copied. To send it with the unit instead, mount it with ':ro'",
+                "'\(name)' is data, and becomes the volume "
+                    + "'\(volume)'\(exists ? "" : ", which starts empty"): "
+                    + "what it holds here is not copied. To send it with the unit instead, mount "
+                    + "it with ':ro'",
                 at: place)
         }
     }

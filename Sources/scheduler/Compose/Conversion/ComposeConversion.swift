@@ -110,7 +110,8 @@ struct ConversionContext {
         try network.allow(options + ["name", "external", "driver", "attachable", "internal"])
         if try network.isExternal() {
             messages.warn(
-                "the external network '\(network.key)' has no effect: a service of another project is reached as SERVICE.PROJECT",
+                "the external network '\(network.key)' has no effect: a service of another project "
+                    + "is reached as SERVICE.PROJECT",
                 at: network.place)
         }
         var ignored = options.compactMap { network[$0] }
@@ -120,7 +121,8 @@ struct ConversionContext {
         if try network.flag("internal"), let flag = network["internal"] { ignored.append(flag) }
         for option in ignored {
             messages.warn(
-                "'\(option.key)' of the network '\(network.key)' has no effect: all services are on the cluster's network",
+                "'\(option.key)' of the network '\(network.key)' has no effect: all services are "
+                    + "on the cluster's network",
                 at: option.place)
         }
     }

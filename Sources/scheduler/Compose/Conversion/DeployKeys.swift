@@ -24,7 +24,8 @@ extension ServiceConverter {
                 label.isWord(with: "._-/"), index == 0
             else {
                 warn(
-                    "this preference has no effect: replicas are spread over one label of the machines",
+                    "this preference has no effect: replicas are spread over one label of the "
+                        + "machines",
                     preference)
                 continue
             }
@@ -53,11 +54,13 @@ extension ServiceConverter {
             add("X-Martlet", "MachineID", value, constraint)
         } else if subject == "node.role" || subject.hasPrefix("node.platform.") {
             warn(
-                "the constraint on '\(subject)' has no effect: label the machines, and use node.labels",
+                "the constraint on '\(subject)' has no effect: label the machines, and use "
+                    + "node.labels",
                 constraint)
         } else {
             throw fail(
-                "the constraint '\(try constraint.text())' is not supported; label the machines, and use node.labels",
+                "the constraint '\(try constraint.text())' is not supported; label the machines, "
+                    + "and use node.labels",
                 at: constraint.place)
         }
     }
@@ -112,13 +115,17 @@ extension ServiceConverter {
                 "Service", "RestartSec", UnitText.duration(milliseconds: try delay.milliseconds()),
                 delay)
         }
-        // Nothing tells a command that is meant to end from a worker, so it may end with 0 and stay done.
+        // Nothing tells a command that is meant to end from a worker, so it may end with 0 and stay
+        // done.
         let hasOwnCommand = ["command", "entrypoint", "build"].contains { node[$0] != nil }
         let isServer = hasPorts || node["healthcheck"] != nil || !service.options.domains.isEmpty
         mayFinish = !isServer && (condition == nil ? hasOwnCommand : condition != "always")
         guard mayFinish else { return }
         add("Service", "Restart", "on-failure", node)
         add("Service", "RemainAfterExit", "yes", node)
+        // This is how it ends when it is stopped. 137 stays a failure, because it may have run out
+        // of memory.
+        add("Service", "SuccessExitStatus", "143", node)
     }
 
     // MARK: Instances
@@ -163,8 +170,10 @@ extension ServiceConverter {
         if hasSharedData, spec.keepsData, spec.machine == nil {
             guard !isApart else {
                 throw fail(
-                    "its replicas share data, which is on one machine, but need a machine each; remove the "
-                        + "published port or 'max_replicas_per_node', or set 'Ephemeral: true' in 'x-martlet'",
+                    "its replicas share data, which is on one machine, but need a machine each; "
+                        + "remove the "
+                        + "published port or 'max_replicas_per_node', or set 'Ephemeral: true' in "
+                        + "'x-martlet'",
                     at: origin.place)
             }
             add("X-Martlet", "MachineOf", template.instance(1).description, origin)

@@ -40,12 +40,14 @@ extension ServiceConverter {
             add("Container", "HealthRetries", "\(try retries.integer())", retries)
         }
         ignore(["start_interval"], of: check, "a starting container is checked twice a second")
-        // Checks that are written for Docker often fail during a first start, which must not be cut short.
+        // Checks that are written for Docker often fail during a first start, which must not be cut
+        // short.
         add("Container", "HealthOnFailure", "none", check)
         return true
     }
 
-    /// podman 5.4 splits an array that starts with "CMD" at its spaces, and gives one of a single word to a shell.
+    /// podman 5.4 splits an array that starts with "CMD" at its spaces, and gives one of a single
+    /// word to a shell.
     private func healthCommand(_ test: [String], _ origin: Node) throws -> String {
         let words = Array(test.dropFirst())
         guard ["CMD", "CMD-SHELL"].contains(test[0]), !words.isEmpty else {
@@ -75,7 +77,12 @@ extension ServiceConverter {
             options.port ?? domains.first?.port
             ?? declared.flatMap { isAmbiguous($0, ports) ? nil : $0 }
         let isServed = !domains.isEmpty || options.port != nil
-        let check = hasCheck ? "container" : isServed ? "tcp" : "none"
+        let isPeer = hasCheck && domains.isEmpty && hasPeers
+        let check = isPeer ? "none" : hasCheck ? "container" : isServed ? "tcp" : "none"
+        if isPeer {
+            addSection(
+                "X-Service health", name: derivedName("health"), port: nil, check: "container")
+        }
         let hasAddress = hasOwnNetwork || node["network_mode"]?.scalar == "host"
         addSection("X-Service", name: nil, port: hasAddress || isServed ? main : nil, check: check)
         for alias in try aliases() {
@@ -87,13 +94,14 @@ extension ServiceConverter {
         for (domain, port) in domains {
             guard hasAddress, !isAmbiguous(port, ports) else {
                 throw fail(
-                    "the ingress cannot reach its port \(port), which is not on a network of its own or is also a published port",
+                    "the ingress cannot reach its port \(port), which is not on a network of its "
+                        + "own or is also a published port",
                     at: domain.place)
             }
             let section = port == main ? "X-Service" : "X-Service port-\(port)"
             if !served.contains(port) {
                 addSection(
-                    section, name: "\(service.label.prefix(Limits.name - 6))-\(port)", port: port,
+                    section, name: derivedName("\(port)"), port: port,
                     check: check)
                 served.append(port)
             }
@@ -101,6 +109,21 @@ extension ServiceConverter {
                 section, "Domain", domain.rule.replacing("%", with: "%%"), at: domain.place,
                 isStrict: true)
         }
+    }
+
+    /// Members of a database cluster become healthy only after they have reached each other, so
+    /// their names must not wait for that. They show as services with data that run the same image.
+    private var hasPeers: Bool {
+        guard hasSharedData, service.replicas == 1, let image = node["image"]?.scalar else {
+            return false
+        }
+        return project.active.contains {
+            $0.name != service.name && !$0.isJob && $0.node["image"]?.scalar == image
+        }
+    }
+
+    private func derivedName(_ suffix: String) -> String {
+        "\(service.label.prefix(Limits.name - suffix.count - 1))-\(suffix)"
     }
 
     /// `Port=` would mean the published port of this number, which leads to another one.
@@ -125,7 +148,8 @@ extension ServiceConverter {
         ).sorted()
         guard numbers.count <= 1 else {
             throw fail(
-                "it has the ports \(numbers.map { "\($0)" }.joined(separator: ", ")); set 'port' in 'x-martlet' to the one that serves '\(domain.rule)'",
+                "it has the ports \(numbers.map { "\($0)" }.joined(separator: ", ")); set 'port' "
+                    + "in 'x-martlet' to the one that serves '\(domain.rule)'",
                 at: domain.place)
         }
         if numbers.isEmpty {

@@ -38,6 +38,9 @@ struct Mount {
                 if parts.count > 1, parts.last == "ro" { mount.isReadOnly = true }
                 mounts.append(mount)
             }
+            guard mounts.count <= Limits.list else {
+                throw entry.error("the service has more than \(Limits.list) mounts")
+            }
         }
         return mounts.sorted { $0.target < $1.target }
     }
@@ -99,7 +102,8 @@ struct Mount {
             try !definition.isExternal()
         {
             throw driver.error(
-                "the volume driver '\(try driver.text())' is not on the machines; remove 'driver' for a "
+                "the volume driver '\(try driver.text())' is not on the machines; remove 'driver' "
+                    + "for a "
                     + "volume that stays on one machine")
         }
         if LongForm.isBind(volume: definition), let device = definition["driver_opts"]?["device"] {

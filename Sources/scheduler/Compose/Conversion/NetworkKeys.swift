@@ -81,25 +81,30 @@ extension ServiceConverter {
     private func publish(_ port: PortMapping) throws {
         guard var host = port.host else {
             return warn(
-                "port \(port.container.span) is not published, because the firewall opens only fixed ports; write "
-                    + "'\(port.container.span):\(port.container.span)' for clients outside the cluster",
+                "port \(port.container.span) is not published, because the firewall opens only "
+                    + "fixed ports; write "
+                    + "'\(port.container.span):\(port.container.span)' for clients outside the "
+                    + "cluster",
                 port.node)
         }
         if host.numbers.count > port.container.numbers.count {
             host = PortRange(host.numbers.lowerBound, isUDP: host.isUDP)
             note(
-                "port \(port.container.span) is published on \(host.span) of each machine that runs it",
+                "port \(port.container.span) is published on \(host.span) of each machine that "
+                    + "runs it",
                 port.node)
         }
         if !host.isUDP, ["80", "443"].contains(host.span), !port.isLoopback {
             guard service.options.domains.isEmpty else {
                 return note(
-                    "port \(host.span) is not published, because the ingress serves its domains there",
+                    "port \(host.span) is not published, because the ingress serves its domains "
+                        + "there",
                     port.node)
             }
             if project.active.contains(where: { !$0.options.domains.isEmpty }) {
                 warn(
-                    "port \(host.span) is also that of the ingress, which cannot serve the project's domains on this service's machine",
+                    "port \(host.span) is also that of the ingress, which cannot serve the "
+                        + "project's domains on this service's machine",
                     port.node)
             }
         }
@@ -113,7 +118,8 @@ extension ServiceConverter {
         }
         if let address = port.address, !port.isLoopback {
             warn(
-                "it can start only on the machine that has the address \(address); remove that, or add a placement constraint",
+                "it can start only on the machine that has the address \(address); remove that, or "
+                    + "add a placement constraint",
                 port.node)
         }
     }
@@ -130,6 +136,7 @@ extension ServiceConverter {
                 ignored, of: network,
                 "the cluster assigns addresses, and others reach the service by its name")
         }
+        try reportUsesOfFixedAddresses()
         guard service.joined["network_mode"] == nil else {
             return ignore(
                 ["hostname", "extra_hosts", "dns", "dns_search", "dns_opt"], of: node,
@@ -151,6 +158,30 @@ extension ServiceConverter {
         try convertHostNames()
     }
 
+    private func reportUsesOfFixedAddresses() throws {
+        var owners: [String: String] = [:]
+        for other in project.active {
+            for (_, network) in try other.node.entries("networks") {
+                if let address = network["ipv4_address"]?.scalar { owners[address] = other.label }
+            }
+        }
+        guard !owners.isEmpty else { return }
+        let values =
+            try node.entries("environment").map(\.value)
+            + ["command", "dns", "extra_hosts"].flatMap { try node.items($0) }
+        for value in values {
+            for word in (value.scalar ?? "").unicodeScalars.split(whereSeparator: {
+                !$0.isDigit && $0 != "."
+            }) {
+                guard let owner = owners[word.string] else { continue }
+                warn(
+                    "\(word.string) does not lead to '\(owner)' on a cluster; use that name "
+                        + "instead",
+                    value)
+            }
+        }
+    }
+
     private func convertNamespaces() throws {
         for key in Service.namespaceKeys {
             guard let value = node[key] else { continue }
@@ -170,7 +201,8 @@ extension ServiceConverter {
         guard networkMode == "host", let mode = node["network_mode"] else { return }
         hasHostPort = true
         warn(
-            "on the machine's network, the firewall opens only its 'ports', and other services are at "
+            "on the machine's network, the firewall opens only its 'ports', and other services are "
+                + "at "
                 + "SERVICE.\(project.name).svc.martlet", mode)
     }
 
@@ -179,7 +211,8 @@ extension ServiceConverter {
             other.isGlobal ? service.isGlobal : other.replicas == 1 && !service.isGlobal
         else {
             throw fail(
-                "'\(value.key)' needs exactly one running container of '\(other.name)' beside it; give that one replica",
+                "'\(value.key)' needs exactly one running container of '\(other.name)' beside it; "
+                    + "give that one replica",
                 at: value.place)
         }
         let name = try unitName(of: other.label).description
@@ -187,8 +220,9 @@ extension ServiceConverter {
         if !service.isGlobal { add("X-Martlet", "MachineOf", name, value) }
     }
 
-    /// The cluster's DNS gives the service's address, which takes no connection before the service is
-    /// healthy. In Docker, a container finds its own address under its names, and checks and binds it.
+    /// The cluster's DNS gives the service's address, which takes no connection before the service
+    /// is healthy. In Docker, a container finds its own address under its names, and checks and
+    /// binds it.
     private func convertHostNames() throws {
         try set("HostName", or: "--hostname", from: "hostname")
         guard hasOwnNetwork, node["uts"] == nil else { return }

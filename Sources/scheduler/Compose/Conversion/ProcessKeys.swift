@@ -28,6 +28,9 @@ extension ServiceConverter {
         // Quadlet would take these endings for the names of its own files.
         let needsTag = [".image", ".build"].contains(where: image.hasSuffix)
         add("Container", "Image", needsTag ? ServiceConverter.tagged(image) : image, origin)
+        if build == nil {
+            ignore(["platform"], of: node, "each machine pulls the image for its own architecture")
+        }
         switch try node["pull_policy"]?.text() {
         case nil, "missing", "if_not_present", "build": break
         case "never": if built == nil { add("Container", "Pull", "never", origin) }
@@ -56,7 +59,14 @@ extension ServiceConverter {
         try assign("Environment", from: node["environment"], keepsNull: false)
         try assign("Label", from: node["labels"], keepsNull: true)
         try assign("Annotation", from: node["annotations"], keepsNull: true)
-        try set("User", or: "--user", from: "user")
+        if let user = node["user"] {
+            // Docker takes a part that is empty, as in "${UID}:${GID}" without these variables, for
+            // its default.
+            let parts = try user.text().fields(":", maxSplits: 1)
+            let whole =
+                parts.last == "" ? parts[0] : parts[0].isEmpty ? "0:\(parts[1])" : try user.text()
+            if !whole.isEmpty { set("User", or: "--user", whole, user) }
+        }
         try set("GroupAdd", or: "--group-add", from: "group_add")
         try set("WorkingDir", or: "--workdir", from: "working_dir")
         try set("StopSignal", or: "--stop-signal", from: "stop_signal")
@@ -188,7 +198,8 @@ extension ServiceConverter {
             set("SeccompProfile", or: "--security-opt=seccomp", value, option)
         case ("seccomp", _):
             throw fail(
-                "the seccomp profile '\(value)' is not on the machines; install it there and give its absolute path",
+                "the seccomp profile '\(value)' is not on the machines; install it there and give "
+                    + "its absolute path",
                 at: option.place)
         case ("apparmor", _), ("label", _):
             warn("'\(text)' has no effect: the machines have neither AppArmor nor SELinux", option)

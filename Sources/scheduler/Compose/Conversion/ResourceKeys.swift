@@ -93,7 +93,8 @@ extension ServiceConverter {
                 set("AddDevice", or: "--device", prefix + name, request)
             }
             warn(
-                "it starts only on a machine that has the device, its driver and its CDI file; select one in 'placement'",
+                "it starts only on a machine that has the device, its driver and its CDI file; "
+                    + "select one in 'placement'",
                 request)
         }
     }

@@ -105,7 +105,8 @@ final class ServiceConverter {
         add("Container", "PodmanArgs", UnitText.word(argument), origin)
     }
 
-    /// Sets a key of `[Container]`. Most have no way to quote, so any other text goes to podman's flag.
+    /// Sets a key of `[Container]`. Most have no way to quote, so any other text goes to podman's
+    /// flag.
     func set(_ key: String, or flag: String, _ text: String, _ origin: Node) {
         guard UnitText.isPlain(text) else { return pass("\(flag)=\(text)", origin) }
         add("Container", key, UnitText.literal(text), origin)

@@ -97,7 +97,8 @@ extension ServiceConverter {
             definition)
         if let type = definition["driver_opts"]?["type"], type.scalar != "tmpfs" {
             warn(
-                "the volume '\(volume)' needs machines that can mount '\(try type.text())'; Martlet's image has neither NFS nor CIFS",
+                "the volume '\(volume)' needs machines that can mount '\(try type.text())'; "
+                    + "Martlet's image has neither NFS nor CIFS",
                 type)
         }
     }
@@ -117,13 +118,18 @@ extension ServiceConverter {
     private func convert(_ mount: Mount, local path: String, volume: String) throws {
         switch context.bindMounts[path] {
         case .nothing: break
+        case .emptyFolder:
+            let folder = AttachedFile(path: "", content: nil, mode: 0o755)
+            try attach(
+                FileMount(target: mount.target, files: [folder], isReadOnly: true), mount.node)
         case .files: try attach(path, mount)
         case .volume:
             hasSharedData = true
             try addVolume(volume, mount)
         case .dataFile:
             hasSharedData = true
-            // The directory is root's alone, so the file can be open to whichever user the container has.
+            // The directory is root's alone, so the file can be open to whichever user the
+            // container has.
             let (file, mode) = (
                 "/var/lib/\(volume)/data", Path.name(path) == "acme.json" ? "600" : "666"
             )
@@ -143,21 +149,26 @@ extension ServiceConverter {
             context.bindMounts.shown(path)
         )
         if tree.isTooLarge,
-            project.builds.contains(where: { $0.service == service.name && $0.context == path })
+            project.builds.contains(where: {
+                $0.service == service.name && Path.contains($0.context, path)
+            })
         {
             return warn(
-                "'\(name)' is larger than \(FileMount.limit >> 10) KiB and is not mounted; the service has what its build copies from there",
+                "'\(name)' is larger than \(FileMount.limit >> 10) KiB and is not mounted; the "
+                    + "service has what its build copies from there",
                 mount.node)
         }
         guard !tree.isTooLarge else {
             throw fail(
-                "'\(name)' is larger than the \(FileMount.limit >> 10) KiB that can travel with a unit; copy it into "
+                "'\(name)' is larger than the \(FileMount.limit >> 10) KiB that can travel with a "
+                    + "unit; copy it into "
                     + "the image with 'build', or use a named volume if it is data",
                 at: mount.node.place)
         }
         for skipped in tree.skipped {
             warn(
-                "'\(context.bindMounts.shown(skipped))' is not sent, because it is neither a file nor a folder",
+                "'\(context.bindMounts.shown(skipped))' is not sent, because it is neither a file "
+                    + "nor a folder",
                 mount.node)
         }
         guard let top = tree.files.first else { return }
@@ -166,7 +177,8 @@ extension ServiceConverter {
             mount.node)
         guard !mount.isReadOnly else { return }
         let text =
-            "'\(name)' is sent with the unit, and what the container writes there is lost when it restarts"
+            "'\(name)' is sent with the unit, and what the container writes there is lost when it "
+            + "restarts"
         guard top.content == nil else { return note(text, mount.node) }
         warn(text + "; use a named volume if it is data, or else add ':ro'", mount.node)
     }
@@ -189,7 +201,8 @@ extension ServiceConverter {
     private func convert(_ mount: Mount, host path: String) throws {
         guard path != "/etc/timezone" else {
             return warn(
-                "'\(path)' is not mounted, because the machines do not have it; set TZ in 'environment'",
+                "'\(path)' is not mounted, because the machines do not have it; set TZ in "
+                    + "'environment'",
                 mount.node)
         }
         let propagation = try mount.node["bind"]?["propagation"]?.choice([
@@ -202,6 +215,9 @@ extension ServiceConverter {
                 "Docker's socket shows only the containers of the machine that runs the service",
                 mount.node)
         }
+        ignore(
+            ["recursive"], of: mount.node["bind"],
+            "what is mounted below the path is always included")
         let isSystem = ServiceConverter.systemPaths.contains { Path.contains($0, path) }
         let isVolatile = ServiceConverter.isVolatile(path)
         if try mount.node["bind"]?.flag("create_host_path") == true,
@@ -217,29 +233,29 @@ extension ServiceConverter {
     }
 
     private func keep(withHostPath path: String, _ mount: Mount) {
-        let isShared = project.active.contains { other in
-            other.name != service.name && !other.isGlobal
-                && context.mounts[other.name, default: []].contains { theirs in
-                    guard case .host(let other) = theirs.source, path != "/", other != "/" else {
-                        return false
-                    }
-                    return Path.overlap(path, other) && !(mount.isReadOnly && theirs.isReadOnly)
-                }
+        let others = project.active.filter { $0.name != service.name && !$0.isGlobal }
+            .flatMap { context.mounts[$0.name] ?? [] }.filter {
+                !$0.isReadOnly || !mount.isReadOnly
+            }
+        let shared = others.compactMap { other -> String? in
+            guard case .host(let theirs) = other.source, path != "/", theirs != "/" else {
+                return nil
+            }
+            return Path.overlap(path, theirs) ? theirs : nil
         }
         let stays =
-            (isShared || !mount.isReadOnly) && !service.isGlobal
+            (!shared.isEmpty || !mount.isReadOnly) && !service.isGlobal
             && !service.options.isOn("Ephemeral")
         note(
             "'\(path)' is a path of the machine that runs it"
                 + (stays ? ", so it stays on its first machine" : ""), mount.node)
         guard stays else { return }
-        if !unit.lines.contains(where: { $0.text == "Sticky=yes" }) {
-            add("X-Martlet", "Sticky", "yes", mount.node)
-        }
-        if isShared {
-            add("Service", "StateDirectory", VolumeNames.hostPaths(in: project), mount.node)
-        }
         hasSharedData = true
+        for held in Set([path] + shared.filter { Path.contains($0, path) }).sorted() {
+            add(
+                "Service", "StateDirectory", VolumeNames.marker(ofHostPath: held, in: project),
+                mount.node)
+        }
     }
 
     // MARK: Secrets and configs

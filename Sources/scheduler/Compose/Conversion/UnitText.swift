@@ -5,7 +5,7 @@ struct UnitText {
     struct Line {
         var text: String
         var place: Place
-        /// The user wrote it in `x-martlet`, so that a warning about it is an error.
+        /// A warning about it is an error, as for what the user has written in `x-martlet`.
         var isStrict = false
     }
 
@@ -30,7 +30,11 @@ struct UnitText {
             sections.filter { $0.title != "X-Martlet" }
             + sections.filter { $0.title == "X-Martlet" }
         let all = ordered.filter { !$0.lines.isEmpty }.flatMap { title, lines in
-            ["", "[\(title)]"].map { Line(text: $0, place: lines[0].place) } + lines
+            // A service that cannot be registered is reported at its header.
+            let isStrict = title.hasPrefix("X-Service")
+            return ["", "[\(title)]"].map {
+                Line(text: $0, place: lines[0].place, isStrict: isStrict)
+            } + lines
         }
         return Array(all.dropFirst())
     }

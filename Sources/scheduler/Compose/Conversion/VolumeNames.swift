@@ -3,7 +3,8 @@ internal import Base
 /// The names of a project's volumes on the machines. They must never change: a unit with a new name
 /// starts empty.
 ///
-/// A project's name has neither `_` nor `.`, so the names of two projects, and of two kinds, differ.
+/// A project's name has neither `_` nor `.`, so the names of two projects, and of two kinds,
+/// differ.
 enum VolumeNames {
     /// `shop_data`, as in Docker.
     static func named(_ definition: Node, in project: ComposeProject) throws -> String {
@@ -15,7 +16,8 @@ enum VolumeNames {
             name.utf8.count <= longest
         else {
             throw definition.error(
-                "invalid volume name '\(name)': use up to \(longest) letters, digits and '_.-', and no ending '.volume'"
+                "invalid volume name '\(name)': use up to \(longest) letters, digits and '_.-', "
+                    + "and no ending '.volume'"
             )
         }
         return name
@@ -39,8 +41,12 @@ enum VolumeNames {
         "\(project.name)..\(joined([service.label] + Path.components(target)))"
     }
 
-    /// A directory without content, which keeps the services that share a host path together.
-    static func hostPaths(in project: ComposeProject) -> String { "\(project.name)...host-paths" }
+    /// `shop...srv.data`: an empty state directory that stands for a path of the machine. Its
+    /// record keeps a service there when the unit gets another name, and with the others that use
+    /// the path.
+    static func marker(ofHostPath path: String, in project: ComposeProject) -> String {
+        "\(project.name)...\(joined(Path.components(path)))"
+    }
 
     private static let longest = 200
 

@@ -45,7 +45,8 @@ final class Interpolation {
         _ rest: inout ScalarSlice, at place: Place, depth: Int, _ lookUp: (String) -> String?
     ) throws -> String {
         let invalid = place.error(
-            "invalid variable after '${': expected ${NAME} or ${NAME:-DEFAULT}; write '$$' for a '$' "
+            "invalid variable after '${': expected ${NAME} or ${NAME:-DEFAULT}; write '$$' for a "
+                + "'$' "
                 + "that is meant for the container")
         guard let name = Interpolation.name(&rest) else { throw invalid }
         if rest.skip("}") { return lookUp(name) ?? unset(name, at: place) }

@@ -17,6 +17,8 @@ final class Loader {
     private var parsed: [String: [YAML]] = [:]
     private var loads = 0
 
+    /// yq writes a merge key as `!!merge <<`.
+    private static let tags = Node.Tag.allCases.map(\.rawValue) + ["tag:yaml.org,2002:merge"]
     private static let resources = ["services", "networks", "volumes", "secrets", "configs"]
 
     init(_ workstation: Workstation) {
@@ -63,9 +65,12 @@ final class Loader {
         let (bytes, file) = (try text(of: path, at: place), workstation.display(path))
         let documents: [YAML]
         do throws(YAML.Fault) {
-            documents = try YAML.documents(bytes, localTags: Node.Tag.allCases.map(\.rawValue))
+            documents = try YAML.documents(bytes, localTags: Loader.tags)
         } catch {
-            throw Place(file: file, line: error.line).error("invalid YAML: \(error.message)")
+            let advice = SyntaxAdvice.advice(
+                for: String(decoding: bytes, as: UTF8.self), line: error.line)
+            throw Place(file: file, line: error.line).error(
+                "invalid YAML: \(error.message)\(advice)")
         }
         if let other = documents.first(where: { $0.entries == nil }) {
             throw Place(file: file, line: other.line)

@@ -8,6 +8,10 @@ struct LongForm {
 
     func document(_ node: Node) throws -> Node {
         var node = node
+        let stray = try node.entries().first { !$0.key.hasPrefix("x-") && $0.value["image"] != nil }
+        if let stray, node.mapping?["services"] == nil {
+            throw stray.value.error("the service '\(stray.key)' must be under the key 'services'")
+        }
         try node.allow(
             [
                 "version", "name", "include", "services", "networks", "volumes", "secrets",

@@ -108,7 +108,8 @@ struct ProjectFiles {
             .joined(separator: "-")
         guard label.isWord(with: "-"), !label.hasPrefix("-"), label.utf8.count <= Limits.name else {
             throw Place().error(
-                "invalid project name '\(name)': give one with -p, of up to \(Limits.name) letters, "
+                "invalid project name '\(name)': give one with -p, of up to \(Limits.name) "
+                    + "letters, "
                     + "digits and '-'")
         }
         return label

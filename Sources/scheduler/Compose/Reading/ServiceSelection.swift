@@ -27,6 +27,10 @@ struct ServiceSelection {
                 inactive.append(name)
             }
         }
+        if services.isEmpty {
+            loader.messages.warn(
+                "every service has a profile that is not active; add --profile", at: root.place)
+        }
         try ServiceSelection.checkNames(services)
         let found = services
         for index in services.indices {
@@ -44,7 +48,8 @@ struct ServiceSelection {
                 continue
             }
             throw service.node.error(
-                "the services '\(other)' and '\(service.name)' have the same name in DNS; rename one"
+                "the services '\(other)' and '\(service.name)' have the same name in DNS; rename "
+                    + "one"
             )
         }
     }
@@ -54,7 +59,8 @@ struct ServiceSelection {
         guard !path.contains(service.name) else {
             let circle = path.drop { $0 != service.name } + [service.name]
             throw (service.node["depends_on"] ?? service.node).error(
-                "services depend on each other: \(circle.joined(separator: " -> ")); remove one dependency"
+                "services depend on each other: \(circle.joined(separator: " -> ")); remove one "
+                    + "dependency"
             )
         }
         for other in service.dependencies.compactMap({ all[$0.service] }) {
@@ -63,7 +69,8 @@ struct ServiceSelection {
         active.append(service)
     }
 
-    /// With the contents of `env_file` and `label_file`, and the values of variables that have none.
+    /// With the contents of `env_file` and `label_file`, and the values of variables that have
+    /// none.
     private static func completed(_ node: Node, _ name: String, _ loader: Loader) throws -> Node {
         let variables = loader.scopes["services/\(name)"]?.variables ?? [:]
         var result = node.with(
@@ -96,8 +103,12 @@ struct ServiceSelection {
         for file in files {
             if file.scalar == nil { try file.allow(["path", "required", "format"]) }
             let path = try file.scalar ?? file.text("path")
-            if try file["required"]?.flag() == false, loader.workstation.kind(path) == .missing {
-                continue
+            if loader.workstation.kind(path) == .missing {
+                if try file["required"]?.flag() == false { continue }
+                throw file.error(
+                    "'\(loader.workstation.display(path))' of '\(file.key)' does not exist; create "
+                        + "it"
+                )
             }
             let isRaw = try file["format"]?.choice(["raw"]) != nil
             let found = try loader.assignments(in: path, at: file.place, isRaw: isRaw) {

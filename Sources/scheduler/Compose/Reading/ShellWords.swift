@@ -18,7 +18,7 @@ struct ShellWords {
                 cutAt = scalar
             default:
                 guard let part = ShellWords.part(from: scalar, &rest) else { return nil }
-                word = (word.take() ?? "") + part
+                if word == nil { word = part } else { word?.append(part) }
             }
         }
         if let word { words.append(word) }
