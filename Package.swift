@@ -594,6 +594,7 @@ let package = Package(
         tests(
             "TimelineTests",
             ["Timeline", "ClusterModel", "OmahaServer", "Dashboard", "Wire", "Base"]),
+        tests("ComposeTests", ["Compose", "UnitFiles"]),
         tests("YAMLTests", ["YAML"]),
         tests(
             "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Base"],
@@ -608,7 +609,7 @@ let package = Package(
                 "UnitFiles", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
                 "ServiceCommands", "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire",
                 "Base", "Roff", "Join", "Archive", "Backups", "Disk", "Passwords", "Salvage",
-                "Secrets", argumentParser,
+                "Secrets", "ComposeCommands", argumentParser,
             ],
             resources: ["Golden"]),
         tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),

@@ -200,6 +200,15 @@ extension ControllerHarness {
         #expect(left == ["\(home)/a.service", "\(home)/b.service"])
     }
 
+    @Test func instancesThatFollowTheFirstShareItsMachine() throws {
+        var cluster = ControllerHarness.three()
+        try cluster.want("web@.service", "v1", withData + "Count=3\nMachineOf=web@1.service")
+        try cluster.settle()
+        let home = cluster.places("web@1")
+        #expect(
+            home.count == 1 && cluster.places("web@2") == home && cluster.places("web@3") == home)
+    }
+
     @Test func aDryRunNamesTheVolume() throws {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("db")

@@ -49,3 +49,9 @@ base_system() {
 
 # Prints the folder that Tests/Image/debian-12 fills.
 debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
+
+# Prints the folder that Tests/Differential/unpack-compose fills.
+docker_compose() {
+    cached "docker-compose-$(hash_files Tests/Differential/unpack-compose compose/os/sources.sh)" \
+        "$root/Tests/Differential/unpack-compose"
+}

@@ -2,7 +2,7 @@
 # Runs Swift tests for the stages `cores` and `swift`, and for the soak. Needs stage.sh and install.sh.
 
 # The test targets that use no real timer or socket, so that load cannot change their results.
-readonly core_tests='^(ClusterSimulation|House|MVCC|Network|Placement|Raft|Simulation|Store|Templates|UpdateSimulation|WAL)Tests\.'
+readonly core_tests='^(ClusterSimulation|Compose|House|MVCC|Network|Placement|Raft|Simulation|Store|Templates|UpdateSimulation|WAL)Tests\.'
 
 # The tests that take more than 15 seconds and guard code that rarely changes. Only the soak runs them.
 readonly slow_tests='/(mistakesAreFound|completionsAreMadeForBashAndZsh|everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem|aliasesCannotMultiplyTheContent|machinesAreReplacedOlderProgramsRefusedBackupsRestored)\('

@@ -1,0 +1,4 @@
+services:
+  cache:
+    image: cache
+    volumes: [./cache:/cache]
