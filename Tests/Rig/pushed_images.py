@@ -4,54 +4,15 @@ The tests run in order.
 """
 
 import base64
-import gzip
-import io
 import json
-import random
-import subprocess
-import tarfile
 
 from container_images import layer, registry
+from image_archives import BASE, archive, builder_environment
 from image_nodes import main, node, reboot, rig, slow, until
 from releases import FOLDER, cluster, command, martlet, query, sh
 
 MACHINES = ("n1", "n2", "n3", "n4")
 BLOBS = "/var/lib/martlet/scheduler/.blobs"
-# Neither podman nor Python compresses to the bytes that GNU gzip does.
-BASE = registry.Layer(
-    subprocess.run(["gzip", "-n1"], input=layer(), capture_output=True, check=True).stdout, registry.digest(layer())
-)
-
-
-def tar(files):
-    content = io.BytesIO()
-    with tarfile.open(fileobj=content, mode="w") as writer:
-        for name, data in files.items():
-            entry = tarfile.TarInfo(name)
-            entry.size = len(data)
-            writer.addfile(entry, io.BytesIO(data))
-    return content.getvalue()
-
-
-def descriptor(kind, blob, **more):
-    return {"mediaType": f"{registry.MEDIA_TYPE}.{kind}", "digest": registry.digest(blob), "size": len(blob), **more}
-
-
-def archive(name, version, filler=0, as_list=False):
-    """Writes a gzipped OCI archive of BusyBox and a layer with the version. Returns its path and the digest."""
-    top = tar({"app/version": version.encode(), "filler": random.Random(version).randbytes(filler)})
-    root, blobs = registry.image(top, {"Cmd": ["sleep", "999"]}, [BASE])
-    kind = "manifest.v1+json"
-    if as_list:
-        platform = {"os": "linux", "architecture": json.loads(blobs[0])["architecture"]}
-        blobs.append(root)
-        root = json.dumps({"schemaVersion": 2, "manifests": [descriptor(kind, root, platform=platform)]}).encode()
-        kind = "index.v1+json"
-    index = {"manifests": [descriptor(kind, root, annotations={"org.opencontainers.image.ref.name": name})]}
-    files = {"blobs/" + registry.digest(blob).replace(":", "/"): blob for blob in (root, *blobs)}
-    path = FOLDER / f"{version}.tar.gz"
-    path.write_bytes(gzip.compress(tar({**files, "index.json": json.dumps(index).encode()}), 1))
-    return path, registry.digest(root)
 
 
 def push(*words):
@@ -93,10 +54,12 @@ def test_a_pushed_image_runs_on_members_and_workers_with_its_digest():
 def test_a_push_sends_only_the_changed_layer_and_a_unit_keeps_its_digest():
     path, digest = archive("shop:1", "second", filler=10_000, as_list=True)
     pushed = push(path)
-    print(f"     a changed layer of 10,000 random bytes over one of {len(BASE.compressed):,}: {pushed['sent_bytes']:,} sent")
+    print(f"     sent {pushed['sent_bytes']:,} bytes for a layer of 10,000 random bytes on one of {len(BASE.compressed):,}")
     assert pushed["digest"] == digest and 10_000 < pushed["sent_bytes"] < 12_000, pushed
     assert push(path)["sent_bytes"] == 0
     assert start("newer", "shop:1", "n4") == "second"
+    # The second load left out the layer that podman had, and did not have to be repeated with it.
+    assert sh("n4", "journalctl -o cat _PID=1 | grep -c '^Started.*podman pull'") == "2"
     martlet("unit", "restart", "tagged")
     assert martlet("unit", "exec", "tagged", "--", "cat", "/app/version").stdout == "first"
 
@@ -109,14 +72,35 @@ def test_an_image_of_the_local_podman_keeps_its_health_check():
     assert "sent 0 B" in sh("n3", "podman save checked | martlet image push -")
     assert sh("n3", "ls /var/tmp | grep -c martlet-image || true") == "0"
     martlet("run", "checked", "--name", "checked", "--", "sh", "-c", "trap exit TERM; sleep 999 & wait")
-    node(query("unit", "list", "checked")[0]["machines"][0]["machine"], "podman", "healthcheck", "run", "checked")
+    node(query("unit", "list", "checked@1")[0]["machines"][0]["machine"], "podman", "healthcheck", "run", "checked-1")
+
+
+def test_a_workstation_needs_one_working_tool():
+    def workstation(*words, **variables):
+        settings = [f"{name}={value}" for name, value in {**builder_environment(), **variables}.items()]
+        return rig("outside", "env", *settings, *map(str, words), check=False)
+
+    context = FOLDER / "context"
+    context.mkdir()
+    (context / "Dockerfile").write_text("FROM scratch\nADD root.tar /\nCMD [\"sleep\", \"999\"]\n")
+    (context / "root.tar").write_bytes(layer("built"))
+    built = workstation("buildah", "build", "--tag", "built:1", context)
+    assert built.returncode == 0, built.stderr
+    pushing = command("image", "push", "built:1")[2:]
+    assert "need a working podman, buildah or docker" in workstation(*pushing, PATH="/none", MARTLET_BUILDER="").stderr
+    assert "cannot find the local image 'absent'" in workstation(*pushing[:-1], "absent").stderr
+    assert "3 of 3 blobs" in workstation(*pushing).stdout
+    assert "0 of 3 blobs" in workstation(*pushing).stdout
+    assert start("built", "localhost/built:1", "n4") == "built"
 
 
 def test_a_namespaces_role_pushes_only_its_own_images():
-    martlet("store", "role", "add", "team", "--units-of", "team")
+    martlet("store", "role", "add", "team")
     martlet("store", "user", "add", "team:opensesame")
     martlet("store", "user", "grant-role", "team", "team")
     user, (path, _) = ("--user", "team:opensesame"), archive("shop:1", "team")
+    assert "role grant ROLE --units-of" in martlet("image", "push", path, *user, code=1).stderr
+    martlet("store", "role", "grant", "team", "--units-of", "team")
     for scope in ((), ("--namespace", "other")):
         assert "permission denied" in martlet("image", "push", path, *user, *scope, code=1).stderr
     own = (*user, "--namespace", "team")
@@ -175,10 +159,10 @@ def test_damaged_and_lost_copies_are_replaced():
 @slow
 def test_a_holder_that_hangs_is_skipped():
     digest = push(archive("slow:1", "slow")[0])["digest"]
-    name = keepers(digest)[0]
-    rig("cut", name, "n4")
+    rule = f"ip daddr 10.99.0.{keepers(digest)[0][1:]} tcp dport 2385 drop"
+    sh("n4", f"nft 'table ip hang {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}'")
     assert start("patient", "slow:1", "n4") == "slow"
-    rig("heal", name, "n4")
+    sh("n4", "nft delete table ip hang")
 
 
 @slow

@@ -9,6 +9,7 @@ import re
 import subprocess
 import tarfile
 
+from image_archives import archive
 from image_nodes import main, node, rig, slow, until
 from releases import FOLDER, MARTLET, bundle, cluster, small_bundle
 from rig_commands import live_process, rig_command, rig_folder
@@ -104,6 +105,10 @@ def test_logs_commands_and_updates_reach_a_worker():
 def test_a_tunnel_carries_more_than_its_windows():
     text = random.Random(1).randbytes(10 << 20).hex()
     assert martlet("machine", "shell", "n4", "--", "cat", stdin=text) == text
+
+
+def test_an_image_is_pushed_through_a_member():
+    assert "kept on" in martlet("image", "push", archive("shop:1", "relayed", filler=6 << 20)[0])
 
 
 def test_only_the_clusters_ports_are_relayed():

@@ -78,7 +78,7 @@ package struct RoleAddVerb: Verb {
     }
 
     /// To manage a namespace's units, project and secrets, read their logs and run commands in them.
-    private static func permissions(unitsOf namespace: String) -> [Permission] {
+    fileprivate static func permissions(unitsOf namespace: String) -> [Permission] {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
@@ -202,11 +202,21 @@ package struct RoleGrantVerb: Verb {
 
     @Argument(help: "The role name.") package var name: String
     @OptionGroup package var permissionOptions: PermissionOptions
+    @Option(
+        help: ArgumentHelp(
+            "Grant what 'role add --units-of' does, such as to a role from an earlier release.",
+            valueName: "namespace"))
+    package var unitsOf: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let answer = try session.grant(try permissionOptions.permissions(), to: name)
+        var permissions = unitsOf.map(RoleAddVerb.permissions) ?? []
+        if unitsOf == nil { permissions = try permissionOptions.permissions() }
+        guard unitsOf == nil || (try? permissionOptions.permissions()) == nil else {
+            throw .usage("--units-of cannot be combined with another permission")
+        }
+        let answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
     }
 }

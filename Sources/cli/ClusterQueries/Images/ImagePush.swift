@@ -130,7 +130,16 @@ package final class ImagePush {
     }
 
     private func records() throws(CommandError) -> ImageRecords {
-        try session.read(ClusterReader([.pushedImages]), "read the pushed images").view.pushedImages
+        let (reader, what) = (
+            ClusterReader([], optional: [.pushedImages]), "read the pushed images"
+        )
+        let snapshot = try session.read(reader, what)
+        guard snapshot.denied.isEmpty else {
+            throw .failed(
+                "cannot \(what): permission denied. A namespace's role gets it from "
+                    + "'martlet store role grant ROLE --units-of NAMESPACE'")
+        }
+        return snapshot.view.pushedImages
     }
 
     private func tool() throws(CommandError) -> LocalTool {

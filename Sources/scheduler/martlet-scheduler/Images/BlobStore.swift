@@ -21,8 +21,10 @@ final class BlobStore {
     private var isAdmitted = true
     private var replica: Replica?
     private var planTimer: Timer?
-    private var isPlanDue = false
+    private var planTime: Instant?
     private var scrubTimer: Timer?
+    /// The blobs of the last plan whose fetch has not begun.
+    private var queue: ArraySlice<ImageBlob> = []
     private var fetching: Set<BlobID> = []
     /// Each file as it was when it was stored or last verified.
     private var stamps: [BlobID: FileStamp] = [:]
@@ -32,6 +34,7 @@ final class BlobStore {
 
     private static let parallelFetches = 2
     private static let planDelay = Instant.Span.milliseconds(2)
+    private static let repairReport = Instant.Span.seconds(1)
     /// How often the files are looked at, and how often all of them are read.
     private static let inspection = Instant.Span.seconds(30)
     private static let firstScrub = Instant.Span.seconds(600)
@@ -93,12 +96,19 @@ final class BlobStore {
         planSoon()
     }
 
+    /// A long repair publishes its progress only now and then, because an inventory can be large.
     private func planSoon() {
-        if !exchange(&isPlanDue, with: true) { planTimer?.start(after: BlobStore.planDelay) }
+        schedulePlan(at: loop.now + (queue.isEmpty ? BlobStore.planDelay : BlobStore.repairReport))
+    }
+
+    private func schedulePlan(at time: Instant) {
+        guard planTime.map({ time < $0 }) ?? true else { return }
+        planTime = time
+        planTimer?.start(at: time)
     }
 
     private func plan() {
-        isPlanDue = false
+        (planTime, queue) = (nil, [])
         guard isLoaded, !isStale, isAdmitted else { return }
         let plan = keeper.plan(at: loop.now)
         if plan.inventory != published {
@@ -109,12 +119,9 @@ final class BlobStore {
             stamps[blob] = nil
             files.remove(blob)
         }
-        for blob in plan.fetches where fetching.count < BlobStore.parallelFetches {
-            if !suspects.contains(blob.sha256), fetching.insert(blob.sha256).inserted {
-                fetch(blob)
-            }
-        }
-        if let next = plan.next, !isPlanDue { planTimer?.start(at: next) }
+        queue = plan.fetches[...]
+        startFetches()
+        if let next = plan.next { schedulePlan(at: next) }
         if !stamps.isEmpty, scrubTimer?.isActive == false {
             scrubTimer?.start(after: BlobStore.inspection)
         }
@@ -125,11 +132,21 @@ final class BlobStore {
         BlobPlacement(keeper.records.inventories).holders(of: blob).filter { $0.holder != holder }
     }
 
+    private func startFetches() {
+        while fetching.count < BlobStore.parallelFetches, let blob = queue.popFirst() {
+            let id = blob.sha256
+            let isWanted = keeper.held[id] == nil && keeper.limit(of: id) != nil
+            if isWanted, !suspects.contains(id), fetching.insert(id).inserted { fetch(blob) }
+        }
+    }
+
     private func fetch(_ blob: ImageBlob) {
         let (id, holders) = (blob.sha256, holders(of: blob.sha256))
         copier.fetch(blob, from: holders, to: .stream(files.path(of: id))) { [weak self] result in
             guard let self else { return }
             fetching.remove(id)
+            if case .failure = result { queue = [] }
+            startFetches()
             // The last copy may have been deleted or lost meanwhile, which is not this machine's fault.
             let isMoot = keeper.limit(of: id) == nil || self.holders(of: id).isEmpty
             if case .failure(.unavailable) = result, isMoot { return planSoon() }
