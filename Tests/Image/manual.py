@@ -5,7 +5,8 @@ The line before each fenced block is a marker; only a `text` block needs none:
     <!-- test: NAME on NODE -->     an `sh` block is run there, and an `ini` block is saved there as NAME
     <!-- not tested: REASON -->
 
-The tests below run each page's blocks in order and check their effects.
+tour.py runs the blocks for the node `up`, which stands for the host of compose/up. The tests below run each
+page's other blocks in order and check their effects.
 """
 
 import dataclasses
@@ -48,8 +49,8 @@ def parse(page, text):
                     break
                 body += inner + "\n"
             if marker := re.fullmatch(r"<!-- test: (\S+) on (\S+) -->", previous):
-                assert fence[2] in ("sh", "ini"), f"{page}:{number}: only sh and ini blocks can be tested"
-                assert marker[2] in (*NODES, "all", "host"), f"{page}:{number}: unknown node '{marker[2]}'"
+                assert fence[2] in ("sh", "ini", "yaml"), f"{page}:{number}: a '{fence[2]}' block cannot be tested"
+                assert marker[2] in (*NODES, "all", "host", "up"), f"{page}:{number}: unknown node '{marker[2]}'"
                 blocks.append(Block(marker[1], marker[2], fence[2], body))
             else:
                 is_excused = fence[2] == "text" or re.fullmatch(r"<!-- not tested: .+ -->", previous)
@@ -269,7 +270,8 @@ def start_nodes(root):
 
 def main(package, root):
     for page in PAGES:
-        pending[page] = parse(f"docs/{page}.md", (ROOT / "docs" / f"{page}.md").read_text())
+        blocks = parse(f"docs/{page}.md", (ROOT / "docs" / f"{page}.md").read_text())
+        pending[page] = [block for block in blocks if block.place != "up"]
     run(RIG, "down")
     try:
         start_nodes(root)
