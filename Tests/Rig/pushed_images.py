@@ -54,7 +54,7 @@ def test_a_pushed_image_runs_on_members_and_workers_with_its_digest():
 def test_a_push_sends_only_the_changed_layer_and_a_unit_keeps_its_digest():
     path, digest = archive("shop:1", "second", filler=10_000, as_list=True)
     pushed = push(path)
-    print(f"     sent {pushed['sent_bytes']:,} bytes for a layer of 10,000 random bytes on one of {len(BASE.compressed):,}")
+    print(f"     sent {pushed['sent_bytes']:,} bytes for 10,000 random ones on a layer of {len(BASE.compressed):,}")
     assert pushed["digest"] == digest and 10_000 < pushed["sent_bytes"] < 12_000, pushed
     assert push(path)["sent_bytes"] == 0
     assert start("newer", "shop:1", "n4") == "second"
