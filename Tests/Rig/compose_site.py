@@ -16,19 +16,12 @@ import time
 
 import acme
 from application import LEDGER, SOURCE, machines
-from nodes import rig, rig_folder, until
+from image_archives import builder_environment
+from nodes import rig, until
 from releases import FOLDER, bundle, cluster, martlet, query
 
 DOMAIN = "shop.test"
 PROJECT = FOLDER / "project"
-
-
-def use_own_image_storage():
-    """Builds leave nothing in this host's storage, and find nothing there."""
-    folder = rig_folder() / "builder"
-    settings = f'[storage]\ndriver = "overlay"\ngraphroot = "{folder}/graph"\nrunroot = "{folder}/run"\n'
-    (FOLDER / "storage.conf").write_text(settings)
-    os.environ.update(CONTAINERS_STORAGE_CONF=str(FOLDER / "storage.conf"), MARTLET_BUILDER="buildah")
 
 
 def compose(*words, code=0):
@@ -96,7 +89,7 @@ class Site:
         subprocess.run([self.source / "prepare", PROJECT], check=True)
         (PROJECT / ".env").write_text(f"DOMAIN={DOMAIN}\n")
         cluster(3, workers=1)
-        use_own_image_storage()
+        os.environ.update(builder_environment())
         acme.start()
 
     def deploy(self):

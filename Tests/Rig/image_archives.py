@@ -8,6 +8,7 @@ import subprocess
 import tarfile
 
 from container_images import layer, registry
+from nodes import rig_folder
 from releases import FOLDER
 
 # Neither podman nor Python compresses to the bytes that GNU gzip does.
@@ -48,7 +49,7 @@ def archive(name, version, filler=0, as_list=False):
 
 
 def builder_environment():
-    """The variables with which buildah keeps its images in the test's folder. vfs needs no mounts."""
-    path = FOLDER / "storage.conf"
-    path.write_text(f'[storage]\ndriver = "vfs"\ngraphroot = "{FOLDER}/storage"\nrunroot = "{FOLDER}/storage-run"\n')
+    """The variables with which buildah keeps its images in the rig's folder, which can hold an overlay."""
+    path, folder = FOLDER / "storage.conf", rig_folder() / "builder"
+    path.write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{folder}/graph"\nrunroot = "{folder}/run"\n')
     return {"CONTAINERS_STORAGE_CONF": str(path), "MARTLET_BUILDER": "buildah"}
