@@ -40,6 +40,8 @@ class Terminal:
         # The pages' URLs must also work on a host where another program has port 443.
         port = re.search(r"127\.0\.0\.1:(\d+) \(HTTPS\)", printed)[1]
         settings = [f"connect-to = shop.localhost:443:127.0.0.1:{port}", "noproxy = *", "no-progress-meter"]
+        # podman listens on a published port before it forwards it, and never answers a connection of that moment.
+        settings.append("max-time = 30")
         (scratch / ".curlrc").write_text("\n".join(settings) + "\n")
         self.environment = {**os.environ, "CURL_HOME": str(scratch), "DIRECTORY": str(self.directory_file)}
 
