@@ -72,6 +72,19 @@ struct ProxyConfigTests {
         #expect(ProxyConfig(cluster.sites, after: grown).commands(after: grown) == nil)
     }
 
+    @Test mutating func aConfigurationThatCannotBeLoadedStillGivesItsInstances() throws {
+        let old = config
+        cluster.register("shop:web@1.service", at: "10.0.0.1", .draining)
+        for number in 2...9 {
+            cluster.register("shop:web@\(number).service", at: "10.0.0.\(number)")
+        }
+        let partial = old.taking(instancesOf: config)
+        let commands = try #require(partial.commands(after: old))
+        #expect(
+            commands.count { $0.hasPrefix("enable") } == 8 && !partial.text.contains("10.0.0.1:"))
+        #expect(partial.taking(instancesOf: config) == partial)
+    }
+
     @Test mutating func onlyALocalNameWithoutACertificateIsServedOverHTTP() {
         cluster.submit("web.service", "shop.martlet.dev own.test")
         cluster.certify("own.test", directory: "")

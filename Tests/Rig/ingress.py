@@ -119,6 +119,22 @@ def test_a_failed_order_is_reported_and_the_operators_certificate_replaces_it():
 
 
 @slow
+def test_a_machine_that_cannot_write_its_files_follows_the_instances():
+    config = "/var/lib/martlet/ingress/haproxy.cfg"
+    daemon = "nsenter --mount --target $(systemctl show -P MainPID martlet-discovery@ingress)"
+    sh("n2", f"{daemon} mount --bind {config} {config}")
+    with client("load", "shop.test", acme.ROOT, N2) as answers:
+        update("web@.service", "three", "shop.test", SPREAD)
+        martlet("unit", "scale", "shop:web@.service", "1")
+        assert "cannot write" in problem("ingress-down")
+    assert set(answers) == {"200 two", "200 three"}, answers
+    sh("n2", f"{daemon} umount {config}")
+    martlet("unit", "scale", "shop:web@.service", "2")
+    update("web@.service", "two", "shop.test", SPREAD)
+    await_health()
+
+
+@slow
 def test_it_serves_its_last_state_after_a_reboot_without_the_store():
     await_health()
     sh("n1", "systemctl stop martlet-store.socket martlet-store@n1")

@@ -57,6 +57,19 @@ package struct ProxyConfig: Equatable, Sendable {
         fingerprint = Hex.id(Hash64.of(Array((frontend + sizes).joined(separator: "\n").utf8)))
     }
 
+    /// As much of `other` as haproxy can take without a reload.
+    package func taking(instancesOf other: ProxyConfig) -> ProxyConfig {
+        guard other.fingerprint != fingerprint else { return other }
+        var result = self
+        for (name, slots) in backends {
+            let wanted = Array((other.sites.backends[name] ?? []).prefix(slots.servers.count))
+            // The old instances go first, so that the new ones find free slots.
+            result.backends[name] = slots.holding(wanted.filter { slots.servers.contains($0) })
+                .holding(wanted)
+        }
+        return result
+    }
+
     /// The maps and the list of certificates, by their names in `filesFolder`.
     package var files: [(name: String, text: String)] {
         [hostMap, routeMap, certificateList].map { ($0.name, $0.text) }

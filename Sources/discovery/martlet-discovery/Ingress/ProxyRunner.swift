@@ -26,6 +26,7 @@ final class ProxyRunner {
     private var silentSince: Instant?
     /// After a failure, the same configuration is not tried before this.
     private var retry = Instant.zero
+    private var hasWriteFailed = false
     private var isBusy = false
     private var isClosed = false
 
@@ -57,6 +58,7 @@ final class ProxyRunner {
         isBusy = true
         guard config != written, loop.now >= retry else { return inspect() }
         write(config) { [self] reason in
+            hasWriteFailed = reason != nil
             if let reason { fail(reason) } else { written = config }
             inspect()
         }
@@ -107,16 +109,24 @@ final class ProxyRunner {
         }
     }
 
+    /// While the files cannot be written, as on a full disk, the instances are still kept up to date.
+    private var next: ProxyConfig? {
+        guard hasWriteFailed, let wanted, let applied, applied.fingerprint == written?.fingerprint
+        else { return written }
+        return applied.taking(instancesOf: wanted)
+    }
+
     private func update(_ worker: Substring) {
-        guard let config = written, !isClosed else { return finish() }
+        guard let config = next, !isClosed else { return finish() }
         guard config != applied else {
             served = config.sites
-            if config == wanted { report(nil) } else { onChange() }
+            if config == wanted, config == written { report(nil) } else { onChange() }
             return finish()
         }
         guard let commands = applied.flatMap(config.commands) else { return reload(config, worker) }
         run(commands[...]) { [self] isDone in
             applied = isDone ? config : nil
+            if !isDone { hasWriteFailed = false }
             update(worker)
         }
     }
