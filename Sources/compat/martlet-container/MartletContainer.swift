@@ -13,6 +13,7 @@ enum MartletContainer {
                martlet-container gc [--force]               delete unused images if space is short
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
                martlet-container health CONTAINER FILE      keep FILE while the container is healthy
+               martlet-container drain CONTAINER PORT...    wait for the clients of these ports
                martlet-container unpack UNIT-FILE DIRECTORY write the files that a unit carries
                martlet-container env FILE VARIABLE=SECRET/KEY...
                martlet-container files DIRECTORY SECRET [KEY=PATH...]
@@ -67,6 +68,9 @@ enum MartletContainer {
             try Images.collect(isForced: !words.isEmpty)
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
         case ("health", 2): try HealthRunner(container: words[0], readyFile: words[1]).run()
+        case ("drain", 2...):
+            (try? RunningContainer(words[0]))?.awaitClients(
+                of: words[1...].compactMap { UInt16($0) })
         case ("unpack", 2): try unpack(words[0], to: words[1])
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))

@@ -1,8 +1,10 @@
 import Base
 import Compat
 import Daemon
+import EventLoop
+import Glibc
 
-/// What a probe needs to know of its container.
+/// What the helpers of a unit need to know of its container.
 struct RunningContainer {
     let id: String
     let process: Int64
@@ -37,4 +39,24 @@ struct RunningContainer {
     }
 
     var isRunning: Bool { FileStamp(of: "/proc/\(process)") != nil }
+
+    /// Returns when no client is connected to these ports, or after the container's stop timeout.
+    func awaitClients(of ports: [UInt16]) {
+        let seconds = UInt16(clamping: inspection["Config"]?["StopTimeout"]?.integer ?? 0)
+        let deadline = Loop.clock + .seconds(UInt64(seconds))
+        while case let count = clients(of: ports), count > 0 {
+            guard Loop.clock < deadline else {
+                return ThisProcess.printError(
+                    "stopping with \(counted(count, "open connection")) after \(seconds) s")
+            }
+            _ = poll(nil, 0, 100)
+        }
+    }
+
+    private func clients(of ports: [UInt16]) -> Int {
+        let tables = ["tcp", "tcp6"].compactMap {
+            ThisProcess.text(at: "/proc/\(process)/net/\($0)")
+        }
+        return SocketTable.clients(of: ports, in: tables.joined())
+    }
 }

@@ -217,6 +217,7 @@ package struct Quadlet {
         }
         lines += publicPublications.map { ("Container", "PublishPort=\($0)") }
         if let address { lines.append(("Container", "Network=\(address.network)")) }
+        lines = drain(spec, container: container) + lines
         lines += additions(spec, container: container, sources: sources)
         var (text, current) = ("", "")
         for (section, line) in Quadlet.avoidingDiscovery(lines) {
@@ -242,6 +243,21 @@ package struct Quadlet {
         return lines.filter { !isTaken($0.line) } + [
             ("Service", "ExecStartPre=\(ContainerPaths.helper) ports \(file) \(words)"),
             ("Service", "EnvironmentFile=-\(file)"), ("Container", "PodmanArgs=$MARTLET_PUBLISH"),
+        ]
+    }
+
+    /// Lets the requests of the ingress finish, before any `ExecStop=` of the file. A unit that no other
+    /// instance stands in for does not wait, because new requests would fail meanwhile.
+    private func drain(_ spec: UnitSpec, container: String) -> [(section: String, line: String)] {
+        let ports = containerPorts.filter { file.value($0.key, "Domain")?.isEmpty == false }.values
+        guard !ports.isEmpty, name.template != nil || spec.isGlobal, !spec.isExclusive else {
+            return []
+        }
+        let words =
+            [UnitWords.quote(file.value("Container", "ContainerName") ?? container)]
+            + ports.sorted().map(String.init)
+        return [
+            ("Service", "ExecStop=-\(ContainerPaths.helper) drain \(words.joined(separator: " "))")
         ]
     }
 

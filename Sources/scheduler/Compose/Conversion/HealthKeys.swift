@@ -160,7 +160,8 @@ extension ServiceConverter {
         return numbers.first ?? 80
     }
 
-    /// Connections to a container cannot be counted, so each stop takes the whole of `Drain=`.
+    /// Discovery cannot count a container's connections, so `Drain=` only lets the news spread. The
+    /// container's own stop waits for the requests of the ingress.
     private func addSection(_ section: String, name: String?, port: UInt16?, check: String) {
         if let name { add(section, "Name", name, node) }
         add(section, "Port", port.map { "\($0)" } ?? "none", node)

@@ -2,6 +2,7 @@
 
 GET /           a greeting
 POST /rows/ID   201 once the row is committed, with the cache's count of visits (null without the cache)
+POST /payment   200 after four seconds
 GET /rows       the IDs of all rows
 GET /reports    the number of rows that each run of the nightly job counted
 GET /healthz    200, also without the database
@@ -13,6 +14,7 @@ import os
 import signal
 import socket
 import sys
+import time
 
 import database
 import psycopg2
@@ -52,6 +54,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         if self.path.startswith("/rows/"):
             self.answer(201, self.add_row)
+        elif self.path == "/payment":
+            time.sleep(4)
+            self.answer(200, lambda: "paid")
         else:
             self.send_error(404)
 
