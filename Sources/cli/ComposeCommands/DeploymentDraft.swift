@@ -62,6 +62,10 @@ struct DeploymentDraft {
             }
             session.note("pushed '\(name)': \(outcome.summary)")
             images[build.service] = outcome.reference
+            let volumes = push.volumes(ofLocal: built.first { $0.recipe == recipe }?.name ?? name)
+            for warning in project.warnings(aboutImageVolumes: volumes, of: build.service) {
+                session.note("warning: \(warning)")
+            }
         }
     }
 

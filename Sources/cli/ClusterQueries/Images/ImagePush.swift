@@ -85,6 +85,11 @@ package final class ImagePush {
         return try push(try tool().id(of: image), as: wanted, records)
     }
 
+    /// The paths that a local image declares as volumes. Some versions of docker fail if it has none.
+    package func volumes(ofLocal image: String) -> [String] {
+        (try? tool().volumes(of: image)) ?? []
+    }
+
     /// Pushes every image of an archive. The path "-" is standard input.
     package func push(archive path: String, as name: String? = nil) throws(CommandError)
         -> [Outcome]

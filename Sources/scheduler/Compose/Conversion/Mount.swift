@@ -42,6 +42,11 @@ struct Mount {
                 throw entry.error("the service has more than \(Limits.list) mounts")
             }
         }
+        if let path = ImageVolumes.path(of: service), let image = service.node["image"],
+            !mounts.contains(where: { Path.components($0.target) == Path.components(path) })
+        {
+            mounts.append(try Mount(image.with(fields: ["target": path]), of: service, in: project))
+        }
         return mounts.sorted { $0.target < $1.target }
     }
 

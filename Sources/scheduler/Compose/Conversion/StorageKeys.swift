@@ -1,4 +1,3 @@
-internal import Containers
 internal import UnitFiles
 
 /// `volumes`, `tmpfs`, `secrets` and `configs`.
@@ -8,10 +7,6 @@ extension ServiceConverter {
         "/run", "/var/run", "/dev", "/proc", "/sys", "/tmp", "/etc/localtime",
     ]
     private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
-    /// Images that keep their data in a volume without a name, unless one is mounted.
-    private static let databases = [
-        "postgres", "postgis", "mysql", "mariadb", "mongo", "influxdb", "couchdb",
-    ]
 
     func convertMounts() throws {
         let mounts = context.mounts[service.name] ?? []
@@ -34,17 +29,6 @@ extension ServiceConverter {
             }
         }
         try set("Tmpfs", or: "--tmpfs", from: "tmpfs")
-        let image = Path.name(ImageReference(node["image"]?.scalar ?? "").repository)
-        let hasVolume = mounts.contains {
-            !$0.isReadOnly && !$0.target.hasPrefix("/docker-entrypoint")
-        }
-        if ServiceConverter.databases.contains(image), !hasVolume, !service.isJob,
-            node["tmpfs"] == nil, node["entrypoint"] == nil
-        {
-            warn(
-                "it has no volume, so its data is lost whenever it restarts; add one to 'volumes'",
-                node)
-        }
     }
 
     /// `source` is in the syntax of unit files.
