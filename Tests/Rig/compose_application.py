@@ -1,12 +1,17 @@
 """The sample application as one Compose file, from a fresh cluster to an HTTPS site. The tests run in order."""
 
+import concurrent.futures
+import contextlib
 import json
 import subprocess
+import threading
 
+import acme
 from application import LEDGER, SOURCE, machines
-from compose_site import PROJECT, Site, compose, edited, get, services, serving
+from compose_site import DOMAIN, PROJECT, Site, compose, edited, get, services, serving
+from dashboard_pages import browser, picture, serve
 from image_nodes import main, node, slow, until
-from releases import command, martlet, query, sh
+from releases import FOLDER, command, martlet, query, sh
 
 SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
 FILE = PROJECT / "compose.yaml"
@@ -19,6 +24,26 @@ def started(service):
 
 def holders():
     return [name for name in machines() if "shop_pgdata" in sh(name, "podman volume ls --quiet").split()]
+
+
+@contextlib.contextmanager
+def slow_requests():
+    """Each replica has requests in progress throughout the block, and all must be answered."""
+    ended = threading.Event()
+
+    def pay():
+        while not ended.is_set():
+            answer = acme.curl(f"https://{DOMAIN}/payment", "10.99.0.1", "-X", "POST", "--max-time", "60")
+            assert answer.stdout == '"paid"', answer
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        clients = [pool.submit(pay) for _ in range(8)]
+        try:
+            yield
+        finally:
+            ended.set()
+    for client in clients:
+        client.result()
 
 
 def test_one_command_makes_it_an_https_site():
@@ -42,9 +67,19 @@ def test_another_project_cannot_claim_its_domain():
     assert "cannot have the domain" in compose("-p", "other", "up", code=1).stderr
 
 
+def test_a_volume_of_a_built_image_that_is_not_kept_gets_a_warning():
+    build = {"dockerfile_inline": "FROM scratch\nVOLUME /kept/ /lost\n"}
+    file = FOLDER / "notes.yaml"
+    file.write_text(json.dumps({"services": {"notes": {"build": build, "scale": 0, "volumes": ["/kept"]}}}))
+    warnings = [line for line in martlet("compose", "-f", file, "up").stderr.splitlines() if "warning" in line]
+    martlet("compose", "-f", file, "down", "--volumes", "--yes")
+    assert len(warnings) == 1 and "'/lost'" in warnings[0], warnings
+
+
 def test_a_new_version_replaces_only_what_has_changed():
     database = started("db")
-    assert SHOP.deploy_new_version() == {"web": ["Image"], "report": ["Image"]}
+    with slow_requests():
+        assert SHOP.deploy_new_version() == {"web": ["Image"], "report": ["Image"]}
     assert started("db") == database
 
 
@@ -73,8 +108,12 @@ def test_a_deployment_outlives_its_command_and_the_schedulers():
 
 
 @slow
-def test_an_os_rollout():
+def test_an_os_rollout_as_the_dashboard_shows_it():
+    browser().open(serve())
     SHOP.roll_out()
+    for text in ("The cluster is healthy", "shop:web@.service", "3 of 3", "Version 2, now on 4 machines"):
+        browser().sees(text)
+    picture("dashboard")
 
 
 @slow

@@ -1,20 +1,12 @@
-"""The dashboard in headless Chromium, on three members and a worker with TLS and access control.
+"""The dashboard in headless Chromium, on three members and a worker with TLS and access control."""
 
-With MARTLET_SCREENSHOTS=FOLDER, it saves pictures of the pages there.
-"""
-
-import atexit
-import functools
 import json
-import os
-import pathlib
 import shutil
-import signal
 import subprocess
 
-from browser import Browser, curl
+from browser import curl
+from dashboard_pages import browser, picture, serve
 from image_nodes import main, node, rig, slow, until, write
-from nodes import RIG
 from releases import (
     FOLDER,
     MARTLET,
@@ -46,18 +38,6 @@ Count=3
 """
 
 
-@functools.cache
-def browser():
-    started = Browser()
-    atexit.register(started.close)
-    return started
-
-
-def picture(name):
-    if folder := os.environ.get("MARTLET_SCREENSHOTS"):
-        browser().screenshot(pathlib.Path(folder) / f"{name}.png")
-
-
 def api(token, path, *options):
     status, body = curl(f"{URL}api/{path}", "--header", f"Authorization: Bearer {token}", *options)
     return status, json.loads(body or "{}")
@@ -84,10 +64,7 @@ def setup():
 
 
 def test_the_cli_serves_the_dashboard_and_signs_in_once():
-    words = [RIG, "outside", "env", f"HOME={FOLDER}", *command("dashboard", "--no-browser")[2:]]
-    server = subprocess.Popen(words, stdout=subprocess.PIPE, text=True, start_new_session=True)
-    atexit.register(os.killpg, server.pid, signal.SIGTERM)
-    link = server.stdout.readline().strip()
+    link = serve()
     assert link.startswith(f"{URL}#ticket="), link
     browser().open(link)
     browser().sees("The cluster is healthy")
