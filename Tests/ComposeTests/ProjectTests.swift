@@ -80,7 +80,8 @@ import UnitFiles
 
     @Test func peersReachEachOtherBeforeTheyAreHealthy() throws {
         let peer = "volumes: [./data:/a], healthcheck: {test: quorum}"
-        let converted = try Converted(web: peer, "  other: {image: web, \(peer)}")
+        let converted = try Converted(
+            web: peer, "  other: {image: web, \(peer.replacing("./", with: "./other/"))}")
         try converted.expect(
             "[X-Service]\nPort=none\nCheck=none | Name=web-health\nPort=none\nCheck=container")
     }

@@ -77,7 +77,8 @@ import UnitFiles
             ([:], "/a"), (["x/": ""], "/a"), (["x/.gitkeep": ""], "/a"),
             (["x/PG_VERSION": "17"], "/a"),
             (["x/app.sqlite": ""], "/a"), (["x/a": ""], "/var/lib/mysql"),
-            (["x/a": ""], "/app/uploads"),
+            (["x/a": ""], "/app/uploads"), (["x/a": ""], "/var/mail-state"),
+            (["x/a": ""], "/app/public/system"),
         ] as [([String: String], String)])
     func aFolderOfDataBecomesAVolume(files: [String: String], target: String) throws {
         let converted = try Converted(web: "volumes: ['./x:\(target)']", files: files)
@@ -91,6 +92,33 @@ import UnitFiles
         let later = try Converted(web: keys, files: files, inputs: .init(volumes: ["shop.x"]))
         try later.expect("Volume=shop.x:/a | !File=")
         #expect(later.messages.contains("is not copied"))
+    }
+
+    @Test func aDatabaseAmongCodeNeedsItsOwnMount() throws {
+        let files = ["x/manage.py": "", "x/db.sqlite3": "", "x/Thumbs.db": ""]
+        let message = refusal { try Converted(web: "volumes: ['./x:/a']", files: files) }
+        #expect(
+            message.hasPrefix("compose.yaml:2: './x' holds both code and the database 'db.sqlite3'")
+        )
+        let apart = try Converted(
+            web: "volumes: ['./x:/a', './x/db.sqlite3:/a/db.sqlite3']", files: files)
+        #expect(try apart.mounts().map(\.target) == ["/a"] && apart.conversion.warnings.count == 1)
+    }
+
+    @Test(arguments: [
+        ("/data/a:/a", 1), ("/usr/share/a:/a", 1), ("/srv/a:/a", 0), ("/lib/modules:/a:ro", 0),
+    ])
+    func aPathOnTheReadOnlyRootGetsAWarning(mount: String, warnings: Int) throws {
+        #expect(try Converted(web: "volumes: ['\(mount)']").conversion.warnings.count == warnings)
+    }
+
+    @Test func aWorkerOfTheSameImageIsNoPeerAndAnAnchorMayExit() throws {
+        let converted = try Converted(
+            web: "volumes: ['data:/a'], healthcheck: {test: ok}",
+            "  worker: {image: web, command: work, volumes: ['data:/a']}\n  base: {image: web}\n\(volumes)"
+        )
+        try converted.expect("Check=container | !Check=none")
+        try converted.expect("RemainAfterExit=yes", of: "base")
     }
 
     @Test func aReaderSharesTheWritersVolume() throws {

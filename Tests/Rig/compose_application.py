@@ -49,6 +49,7 @@ def slow_requests():
 def test_one_command_makes_it_an_https_site():
     progress = SHOP.deploy().stderr
     assert progress.index("db: healthy") < progress.index("web: starting"), progress
+    assert "'cache', 'web' is lost at each restart" in progress, progress
     assert {name: row["healthy"] for name, row in services().items()} == {"db": 1, "cache": 1, "web": 3, "report": 0}
     until("rows reach the cache", lambda: any(entry.used_cache for entry in LEDGER.entries()))
 

@@ -81,6 +81,11 @@ package struct ComposeUpVerb: Verb {
                 "warning: \(Formatting.names(plan.orphans)) is no longer in the file, and keeps "
                     + "running. Remove it with --remove-orphans")
         }
+        if case let names = plan.addedWithoutVolumes, !names.isEmpty {
+            session.note(
+                "what is written in '\(names.joined(separator: "', '"))' is lost at each restart; "
+                    + "give a volume to any service that keeps data")
+        }
         if dryRun, !noBuild, !project.builds.isEmpty {
             session.note(
                 "a build may also change \(Formatting.names(project.builds.map(\.service)))")

@@ -89,6 +89,15 @@ package struct DeploymentPlan {
         }
     }
 
+    /// The new services that keep nothing. Docker would keep their containers' files over a restart.
+    package var addedWithoutVolumes: [String] {
+        entries.filter { entry in
+            guard entry.action == "add", let text = entry.wanted?.text else { return false }
+            let spec = UnitSpec(text, of: entry.name)
+            return spec.volumes.isEmpty && !spec.isJob
+        }.map(\.service.name)
+    }
+
     private func checkCluster() throws(PlanRefusal) {
         guard previous.phase != .removing else {
             throw .failed(

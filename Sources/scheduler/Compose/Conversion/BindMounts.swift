@@ -17,10 +17,11 @@ struct BindMounts {
     private var uses: [String: Use] = [:]
     private let workstation: Workstation
     private let directory: String
+    private let mounted: Set<String>
 
     /// Files that only keep an empty folder in a repository.
     private static let placeholders = [
-        ".gitkeep", ".gitignore", ".keep", ".placeholder", ".DS_Store", ".git",
+        ".gitkeep", ".gitignore", ".keep", ".placeholder", ".DS_Store", "Thumbs.db", ".git",
     ]
     private static let dataSuffixes = ["db", "sqlite", "sqlite3", "rdb", "aof", "log"]
     /// Files that a database or a certificate client has written.
@@ -29,8 +30,7 @@ struct BindMounts {
     ]
     private static let dataWords = [
         "database", "db", "storage", "upload", "uploads", "log", "logs", "media", "backup",
-        "backups", "cache",
-        "state", "library", "downloads",
+        "backups", "cache", "state", "library", "downloads", "mediafiles", "attachments",
     ]
     private static let fileSuffixes = """
         cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
@@ -38,18 +38,21 @@ struct BindMounts {
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
     init(_ mounts: [Mount], of project: ComposeProject, volumes: Set<String>, _ messages: Messages)
+        throws
     {
         (workstation, directory) = (project.workstation, project.directory)
         var users: [String: [Mount]] = [:]
         for mount in mounts {
             if case .local(let path, _) = mount.source { users[path, default: []].append(mount) }
         }
+        mounted = Set(users.keys)
         var kept: [String] = []
         for mount in mounts {
             guard case .local(let path, let volume) = mount.source, uses[path] == nil else {
                 continue
             }
-            let use = use(of: path, users: users[path] ?? [], hasVolume: volumes.contains(volume))
+            let use = try use(
+                of: path, users: users[path] ?? [], hasVolume: volumes.contains(volume))
             uses[path] = use
             report(
                 use, of: path, volume: volume, exists: volumes.contains(volume),
@@ -74,7 +77,7 @@ struct BindMounts {
 
     // MARK: Deciding
 
-    private func use(of path: String, users: [Mount], hasVolume: Bool) -> Use {
+    private func use(of path: String, users: [Mount], hasVolume: Bool) throws -> Use {
         let writers = users.filter { !$0.isReadOnly }
         let isDataFile = BindMounts.isDataFile(path) && !writers.isEmpty
         let whenEmpty: Use = writers.isEmpty && !hasVolume ? .emptyFolder : .volume
@@ -88,13 +91,20 @@ struct BindMounts {
             guard let names = contents(of: path) else { return writers.isEmpty ? .files : .volume }
             if names.isEmpty { return whenEmpty }
             guard !writers.isEmpty else { return .files }
-            let hasDatabase = names.contains {
+            let database = names.sorted().first {
                 BindMounts.isDataFile($0) && Path.suffix($0) != "log"
+                    && !mounted.contains("\(path)/\($0)")
             }
             let hasOnlyProject =
                 path == directory && names.allSatisfy { $0 == ".env" || $0.contains("compose.") }
             let isData = writers.contains { BindMounts.isData(path, at: $0.target) }
-            return hasVolume || hasDatabase || hasOnlyProject || isData ? .volume : .files
+            if hasVolume || hasOnlyProject || isData { return .volume }
+            guard let database else { return .files }
+            guard names.contains(where: BindMounts.isCode) else { return .volume }
+            // As a volume it would never get new code, and as a copy it would lose the data.
+            throw writers[0].node.error(
+                "'\(shown(path))' holds both code and the database '\(database)'; give that file a "
+                    + "mount of its own")
         }
     }
 
@@ -105,6 +115,11 @@ struct BindMounts {
 
     private static func isDataFile(_ path: String) -> Bool {
         dataFiles.contains(Path.name(path)) || dataSuffixes.contains(Path.suffix(path))
+    }
+
+    private static func isCode(_ name: String) -> Bool {
+        ["Dockerfile", "Containerfile", "package.json"].contains(name)
+            || ["py", "js", "php", "rb", "html"].contains(Path.suffix(name))
     }
 
     static func looksLikeFile(_ path: String) -> Bool {
@@ -125,9 +140,11 @@ struct BindMounts {
             parts.starts(with: ["var", "lib"]) && parts.count == 3
             || parts.starts(with: ["var", "log"])
             || parts.first == "bitnami" || target == "/etc/letsencrypt"
+            || target.hasSuffix("/public/system")
         return isStateFolder
             || [source, target].map { Path.name($0).lowercased() }.contains {
-                $0.hasSuffix("data") || dataWords.contains($0)
+                $0.hasSuffix("data")
+                    || dataWords.contains(String($0.split { "-_".contains($0) }.last ?? ""))
             }
     }
 
@@ -161,8 +178,8 @@ struct BindMounts {
             messages.warn(
                 "'\(name)' is data, and becomes the volume "
                     + "'\(volume)'\(exists ? "" : ", which starts empty"): "
-                    + "what it holds here is not copied. To send it with the unit instead, mount "
-                    + "it with ':ro'",
+                    + "what it holds here is not copied. Load a dump with 'martlet compose exec', or add "
+                    + "':ro' if the service only reads it",
                 at: place)
         }
     }

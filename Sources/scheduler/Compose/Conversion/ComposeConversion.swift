@@ -80,7 +80,7 @@ struct ConversionContext {
             mounts[service.name] = try Mount.all(of: service, in: project, earlier: mounts)
         }
         self.mounts = mounts
-        bindMounts = BindMounts(
+        bindMounts = try BindMounts(
             project.active.flatMap { mounts[$0.name] ?? [] }, of: project, volumes: inputs.volumes,
             messages)
         try checkNetworks()

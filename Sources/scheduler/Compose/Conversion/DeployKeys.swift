@@ -119,13 +119,27 @@ extension ServiceConverter {
         // done.
         let hasOwnCommand = ["command", "entrypoint", "build"].contains { node[$0] != nil }
         let isServer = hasPorts || node["healthcheck"] != nil || !service.options.domains.isEmpty
-        mayFinish = !isServer && (condition == nil ? hasOwnCommand : condition != "always")
+        mayFinish =
+            !isServer
+            && (condition == nil ? hasOwnCommand || isOnlyAnAnchor : condition != "always")
         guard mayFinish else { return }
         add("Service", "Restart", "on-failure", node)
         add("Service", "RemainAfterExit", "yes", node)
         // This is how it ends when it is stopped. 137 stays a failure, because it may have run out
         // of memory.
         add("Service", "SuccessExitStatus", "143", node)
+    }
+
+    private var isAwaited: Bool {
+        project.active.contains { $0.dependencies.contains { $0.service == service.name } }
+    }
+
+    /// Some files have a service that only holds what the others share, and whose image exits at once.
+    private var isOnlyAnAnchor: Bool {
+        !isAwaited
+            && project.active.contains {
+                $0.node["command"] != nil && $0.node["image"]?.scalar == node["image"]?.scalar
+            }
     }
 
     // MARK: Instances
@@ -153,9 +167,6 @@ extension ServiceConverter {
             add("X-Martlet", "Count", "\(service.replicas)", deploy?["replicas"] ?? node)
         }
         if isTemplate, service.replicas > 1 { try placeReplicas(of: template, spec) }
-        let isAwaited = project.active.contains {
-            $0.dependencies.contains { $0.service == service.name }
-        }
         let isExclusive =
             try hasHostPort || !spec.publicPorts.isEmpty || spec.isExclusive || isOnePerMachine()
         try convertUpdate(

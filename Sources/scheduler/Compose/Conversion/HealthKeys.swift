@@ -112,13 +112,17 @@ extension ServiceConverter {
     }
 
     /// Members of a database cluster become healthy only after they have reached each other, so
-    /// their names must not wait for that. They show as services with data that run the same image.
+    /// their names must not wait for that. They show as services of one image with separate data.
     private var hasPeers: Bool {
         guard hasSharedData, service.replicas == 1, let image = node["image"]?.scalar else {
             return false
         }
-        return project.active.contains {
-            $0.name != service.name && !$0.isJob && $0.node["image"]?.scalar == image
+        let own = (context.mounts[service.name] ?? []).map(\.source)
+        return project.active.contains { other in
+            !other.isJob && other.node["image"]?.scalar == image
+                && context.mounts[other.name]?.contains {
+                    !$0.isReadOnly && !own.contains($0.source)
+                } == true
         }
     }
 

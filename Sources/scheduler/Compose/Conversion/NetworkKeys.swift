@@ -202,8 +202,7 @@ extension ServiceConverter {
         hasHostPort = true
         warn(
             "on the machine's network, the firewall opens only its 'ports', and other services are "
-                + "at "
-                + "SERVICE.\(project.name).svc.martlet", mode)
+                + "at SERVICE.\(project.name).svc.martlet, not at localhost", mode)
     }
 
     private func join(_ other: Service, _ value: Node) throws {

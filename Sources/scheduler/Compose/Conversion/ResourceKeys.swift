@@ -87,6 +87,10 @@ extension ServiceConverter {
             if request.scalar == nil {
                 try request.allow(["driver", "count", "device_ids", "capabilities", "options"])
             }
+            if request["count"]?.scalar != "all" {
+                ignore(
+                    ["count"], of: request, "the service gets all cards, or those in 'device_ids'")
+            }
             let prefix = request["driver"]?.scalar == "cdi" ? "" : "nvidia.com/gpu="
             let names = try request.items("device_ids").map { try $0.text() }
             for name in names.isEmpty ? ["all"] : names {

@@ -70,7 +70,8 @@ final class ServiceConverter {
         if let fault = submission.faults.first {
             throw fail(fault.message, at: origin(fault)?.place ?? node.place)
         }
-        for warning in submission.warnings {
+        // The attached files have had their warnings.
+        for warning in submission.warnings where warning.line <= lines.count {
             let line = origin(warning)
             if let line, line.isStrict { throw fail(warning.message, at: line.place) }
             context.messages.warn(about(warning.message), at: line?.place ?? node.place)

@@ -7,6 +7,7 @@ extension ServiceConverter {
         "/run", "/var/run", "/dev", "/proc", "/sys", "/tmp", "/etc/localtime",
     ]
     private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
+    private static let writablePaths = ["etc", "home", "media", "mnt", "opt", "root", "srv", "var"]
 
     func convertMounts() throws {
         let mounts = context.mounts[service.name] ?? []
@@ -139,7 +140,10 @@ extension ServiceConverter {
         {
             return warn(
                 "'\(name)' is larger than \(FileMount.limit >> 10) KiB and is not mounted; the "
-                    + "service has what its build copies from there",
+                    + "service has what its build copies from there"
+                    + (mount.isReadOnly
+                        ? ""
+                        : ", and loses what it writes there. Use a named volume if it is data"),
                 mount.node)
         }
         guard !tree.isTooLarge else {
@@ -196,7 +200,8 @@ extension ServiceConverter {
         if ["/var/run/docker.sock", "/run/docker.sock"].contains(path) {
             for key in ["Wants", "After"] { add("Unit", key, "docker.socket", mount.node) }
             warn(
-                "Docker's socket shows only the containers of the machine that runs the service",
+                "Docker's socket shows only the containers of the machine that runs the service; a "
+                    + "proxy can be replaced by 'domains' in 'x-martlet'",
                 mount.node)
         }
         ignore(
@@ -213,7 +218,15 @@ extension ServiceConverter {
                 "ExecStartPre", ["/bin/sh", "-c", "test -e \"$0\" || mkdir -p \"$0\"", path],
                 mount.node)
         }
-        if !isVolatile { keep(withHostPath: path, mount) }
+        guard !isVolatile else { return }
+        if let top = Path.components(path).first, !isSystem || !mount.isReadOnly,
+            !ServiceConverter.writablePaths.contains(top)
+        {
+            warn(
+                "Martlet's image can neither create nor write '\(path)'; keep data below /srv, or in a "
+                    + "named volume", mount.node)
+        }
+        keep(withHostPath: path, mount)
     }
 
     private func keep(withHostPath path: String, _ mount: Mount) {
