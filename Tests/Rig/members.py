@@ -52,7 +52,7 @@ BROKEN = """\
 [Service]
 ExecStart=/usr/bin/sleep infinity
 [X-Service]
-Port=none
+Port=some
 """
 
 # Calls and calls until it is told to stop; each call is a connection of its own.
@@ -259,7 +259,7 @@ def test_a_unit_offers_its_service_while_it_is_up():
     until("the shop is open again", lambda: conditions("n2", "shop") == ["well"])
     node("n1", "systemctl", "kill", "--signal=KILL", "shop.service")
     until("the shop has crashed", lambda: conditions("n2", "shop") == [])
-    await_log("n1", "martlet-discovery.service", "broken.service:4: invalid value 'none' for Port=")
+    await_log("n1", "martlet-discovery.service", "broken.service:4: invalid value 'some' for Port=")
     node("n1", "systemctl", "stop", "broken.service")
 
 

@@ -2,7 +2,7 @@
 
 GET /           a greeting
 POST /rows/ID   201 once the row is committed, with the cache's count of visits (null without the cache)
-POST /payment   200 after four seconds
+POST /payment   200 after a query of four seconds
 GET /rows       the IDs of all rows
 GET /reports    the number of rows that each run of the nightly job counted
 GET /healthz    200, also without the database
@@ -14,7 +14,6 @@ import os
 import signal
 import socket
 import sys
-import time
 
 import database
 import psycopg2
@@ -55,8 +54,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path.startswith("/rows/"):
             self.answer(201, self.add_row)
         elif self.path == "/payment":
-            time.sleep(4)
-            self.answer(200, lambda: "paid")
+            self.answer(200, lambda: database.execute("SELECT 'paid', pg_sleep(4)")[0])
         else:
             self.send_error(404)
 
