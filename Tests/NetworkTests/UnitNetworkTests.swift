@@ -30,7 +30,7 @@ import UnitFiles
         #expect(
             HostPorts.range.contains(service.port)
                 && source.contains("PublishPort=\(service.port):80\n"))
-        #expect(source.contains("Network=net:ip=10.24.16.9\n"))
+        #expect(source.contains("Network=net:ip=10.24.16.9,mac=02:4d:0a:18:10:09\n"))
         #expect(try install(Self.web, isOnNetwork: false).service.port == 80)
     }
 

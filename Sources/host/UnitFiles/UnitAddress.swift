@@ -12,8 +12,12 @@ package struct UnitAddress: Equatable, Sendable {
     /// The section of the agent's drop-in from which discovery learns the container's address and ports.
     package static let section = "X-Container-Network"
 
+    /// The MAC address follows from the IP address. With a random one, a restarted container would be
+    /// unreachable until its neighbours' ARP entries had expired.
     package init(_ address: String, in network: String) {
-        (self.address, self.network) = (address, "\(network):ip=\(address)")
+        let bytes = [0x02, 0x4D] + address.split(separator: ".").compactMap { UInt8($0) }
+        let mac = bytes.map { Hex.id(UInt64($0)).suffix(2) }.joined(separator: ":")
+        (self.address, self.network) = (address, "\(network):ip=\(address),mac=\(mac)")
     }
 
     /// A Quadlet file with a service gets one, and so does a unit that passes the variable to podman.
