@@ -17,6 +17,8 @@ final class UnitWatcher {
     private var loggedErrors: Set<String> = []
     /// Units last seen active or activating; compared with systemd's list after a reconnect.
     private var up: Set<String> = []
+    /// Units whose drain has begun. systemd reports them as active once more before they stop.
+    private var draining: Set<String> = []
     /// The reads of unit files in progress, with the number of each unit's latest.
     private var reading: [String: Int] = [:]
     private var lastRead = 0
@@ -109,6 +111,7 @@ final class UnitWatcher {
         let stopping = Set(units.filter { $0.active == "deactivating" }.map(\.name))
         for unit in units where !isDrainUnit(unit) {
             let isDraining = stopping.contains("\(UnitWatcher.drainUnitPrefix)\(unit.name).service")
+            if !isDraining { draining.remove(unit.name) }
             if !isDraining || !up.contains(unit.name) { update(unit, reread: true) }
         }
         for unit in units where isDrainUnit(unit) { update(unit) }
@@ -119,10 +122,11 @@ final class UnitWatcher {
     private func update(_ unit: SystemdBus.Unit, reread isAnew: Bool = false) {
         guard unit.name.hasSuffix(".service") else { return }
         if unit.name.hasPrefix(UnitWatcher.drainUnitPrefix) { return update(drainUnit: unit) }
+        if unit.active != "active" { draining.remove(unit.name) }
         switch unit.active {
         case "active", "reloading", "refreshing":
             if up.insert(unit.name).inserted || isAnew { read(unit.name) }
-            onState(unit.name, .up)
+            onState(unit.name, draining.contains(unit.name) ? .leaving : .up)
         case "deactivating": onState(unit.name, .leaving)
         case "activating" where unit.sub != "auto-restart":
             if up.insert(unit.name).inserted || isAnew { read(unit.name) }
@@ -142,7 +146,10 @@ final class UnitWatcher {
     private func update(drainUnit companion: SystemdBus.Unit) {
         let unit = String(companion.name.dropFirst(UnitWatcher.drainUnitPrefix.count).dropLast(8))
         guard companion.active != "active", up.contains(unit) else { return }
-        if companion.active == "deactivating" { onState(unit, .leaving) }
+        if companion.active == "deactivating" {
+            draining.insert(unit)
+            onState(unit, .leaving)
+        }
         // If only the drain unit was stopped, the next listing marks the unit as up again.
         retryTimer?.start(after: UnitWatcher.retryInterval)
     }
