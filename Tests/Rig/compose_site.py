@@ -45,20 +45,20 @@ def get(path, address=None):
 
 
 def await_rows(addresses):
-    since = time.monotonic()
+    since, addresses = time.monotonic(), set(addresses)
 
     def working():
         return {entry.address for entry in LEDGER.entries(since) if entry.error is None}
 
-    until("rows are acknowledged through every machine", lambda: working() >= set(addresses))
+    until("rows are acknowledged through every machine", lambda: working() >= addresses)
 
 
 @contextlib.contextmanager
-def serving(title, may_fail=False):
+def serving(title, may_fail=False, without=None):
     """No acknowledged row may be lost in the block, and no request may fail unless that is allowed."""
     began = time.monotonic()
     yield
-    await_rows(machines().values())
+    await_rows(address for name, address in machines().items() if name != without)
     summary = LEDGER.compare(lambda: json.loads(get("/rows")), began)
     print(f"{title}: {summary}", flush=True)
     assert not summary.missing, f"{len(summary.missing)} acknowledged rows are missing"
@@ -137,14 +137,16 @@ class Site:
         """The machine has an instance of the web tier, and not the database."""
         rows = services()
         name = max(set(rows["web"]["machines"]) - set(rows["db"]["machines"]))
-        with serving(f"a crash of {name}", may_fail=True):
+        with serving(f"a crash of {name}", may_fail=True, without=name):
             rig("crash", name)
             try:
                 until(f"the web tier has left '{name}'", lambda: name not in services()["web"]["machines"])
                 self.await_health()
-                await_rows(address for other, address in machines().items() if other != name)
-            finally:
+            except AssertionError:
                 rig("start", name)
+                raise
+        with serving(f"the return of {name}"):
+            rig("start", name)
 
     def roll_out(self):
         with serving("an OS rollout", may_fail=True):

@@ -20,6 +20,8 @@ final class IngressFiles {
     private var isFailing = false
 
     private static let keysFile = IngressHost.stateFolder + "/keys"
+    /// martlet-haproxy.path waits for it.
+    private static let startFile = "/run/martlet-ingress/.configured"
 
     init(_ log: Log) throws {
         self.log = log
@@ -116,6 +118,13 @@ final class IngressFiles {
         }
     }
 
+    func requestProxy() {
+        guard FileStamp(of: IngressFiles.startFile) == nil else { return }
+        do { try SmallFile.replace(IngressFiles.startFile, []) } catch {
+            log.warning("cannot write '\(IngressFiles.startFile)': \(error); retrying")
+        }
+    }
+
     func removeParts(notIn config: ProxyConfig) {
         let used = Set(
             config.files.map(\.name) + config.sites.certificates.map { $0 + ".pem" }
@@ -127,7 +136,10 @@ final class IngressFiles {
     }
 
     func removeAll() {
-        for path in [ProxyConfig.path, IngressFiles.keysFile, IngressHost.recordsFile] {
+        for path in [
+            IngressFiles.startFile, ProxyConfig.path, IngressFiles.keysFile,
+            IngressHost.recordsFile,
+        ] {
             try? SmallFile.remove(path)
         }
         try? SmallFile.removeFolder(ProxyConfig.filesFolder)

@@ -7,7 +7,7 @@ import NetworkModel
 
 /// Brings haproxy to the wanted configuration, one step at a time, and says what it serves.
 ///
-/// systemd starts haproxy when its configuration exists. One that haproxy rejects never replaces that.
+/// systemd starts haproxy on request. A configuration that haproxy rejects never replaces the last one.
 final class ProxyRunner {
     var onChange: () -> Void = {}
     private(set) var failure: String?
@@ -166,6 +166,7 @@ final class ProxyRunner {
     }
 
     private func noticeSilence() {
+        if isConfigured, !isClosed { files.requestProxy() }
         (applied, loading) = (nil, nil)
         let since = silentSince ?? loop.now
         silentSince = since
