@@ -14,6 +14,14 @@ import Testing
                0: \(socket) 00000000:00000000 00:00000000 00000000     0
 
             """
-        #expect(SocketTable.clients(of: [8080], in: table) == clients)
+        #expect(SocketTable(table).clients(of: [8080]) == clients)
+    }
+
+    @Test func aPortMustListenBeyondTheLoopback() {
+        let table = SocketTable(
+            "0: 00000000:0050 00000000:0000 0A\n1: 0100007F:0051 00000000:0000 0A\n")
+        #expect(table.obstacle(at: 80) == nil)
+        #expect(table.obstacle(at: 81)?.contains("only on the loopback") == true)
+        #expect(table.obstacle(at: 82)?.hasPrefix("nothing listens") == true)
     }
 }

@@ -19,10 +19,15 @@ final class HealthRunner {
     private var health: ContainerHealth?
     /// The failure that was last logged.
     private var reported: String?
+    /// The ports of its domains, until they have been seen open. A check within the container passes
+    /// also if the ingress cannot connect.
+    private var closedPorts: [UInt16]
 
-    init(container name: String, readyFile: String) throws(Failure) {
+    private static let portInterval = Instant.Span.milliseconds(100)
+
+    init(container name: String, readyFile: String, ports: [UInt16]) throws(Failure) {
         container = try RunningContainer(name)
-        self.readyFile = readyFile
+        (self.readyFile, closedPorts) = (readyFile, ports)
         health = ContainerHealth(container.healthCheck)
     }
 
@@ -30,11 +35,10 @@ final class HealthRunner {
         try ThisProcess.files("create '\(ContainerPaths.readiness)'") {
             try SmallFile.makeFolder(ContainerPaths.readiness)
         }
-        guard health != nil else {
+        if health == nil {
             ThisProcess.printError(
                 "the container has neither HealthCmd= nor a HEALTHCHECK, and is healthy while it runs"
             )
-            return publish(isHealthy: true)
         }
         timer = Timer(on: loop) { [self] _ in check() }
         timer?.start(after: .milliseconds(0))
@@ -43,8 +47,17 @@ final class HealthRunner {
     }
 
     private func check() {
+        if container.isRunning,
+            let obstacle = closedPorts.compactMap({ container.sockets.obstacle(at: $0) }).first
+        {
+            if obstacle != reported { ThisProcess.printError("not healthy yet: \(obstacle)") }
+            reported = obstacle
+            timer?.start(after: HealthRunner.portInterval)
+            return
+        }
+        if !closedPorts.isEmpty { (closedPorts, reported) = ([], nil) }
         guard container.isRunning, let health else {
-            publish(isHealthy: false)
+            publish(isHealthy: container.isRunning)
             return loop.stop()
         }
         let start = Loop.clock

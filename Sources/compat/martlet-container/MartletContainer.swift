@@ -12,7 +12,8 @@ enum MartletContainer {
         usage: martlet-container pull IMAGE                 pull an image, and print its digest
                martlet-container gc [--force]               delete unused images if space is short
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
-               martlet-container health CONTAINER FILE      keep FILE while the container is healthy
+               martlet-container health CONTAINER FILE [PORT...]
+                                                            keep FILE while the container is healthy
                martlet-container drain CONTAINER PORT...    wait for the clients of these ports
                martlet-container unpack UNIT-FILE DIRECTORY write the files that a unit carries
                martlet-container env FILE VARIABLE=SECRET/KEY...
@@ -67,7 +68,9 @@ enum MartletContainer {
         case ("gc", _) where words.isEmpty || words == ["--force"]:
             try Images.collect(isForced: !words.isEmpty)
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()
-        case ("health", 2): try HealthRunner(container: words[0], readyFile: words[1]).run()
+        case ("health", 2...):
+            let ports = words[2...].compactMap { UInt16($0) }
+            try HealthRunner(container: words[0], readyFile: words[1], ports: ports).run()
         case ("drain", 2...):
             (try? RunningContainer(words[0]))?.awaitClients(
                 of: words[1...].compactMap { UInt16($0) })

@@ -44,7 +44,7 @@ struct RunningContainer {
     func awaitClients(of ports: [UInt16]) {
         let seconds = UInt16(clamping: inspection["Config"]?["StopTimeout"]?.integer ?? 0)
         let deadline = Loop.clock + .seconds(UInt64(seconds))
-        while case let count = clients(of: ports), count > 0 {
+        while case let count = sockets.clients(of: ports), count > 0 {
             guard Loop.clock < deadline else {
                 return ThisProcess.printError(
                     "stopping with \(counted(count, "open connection")) after \(seconds) s")
@@ -53,10 +53,10 @@ struct RunningContainer {
         }
     }
 
-    private func clients(of ports: [UInt16]) -> Int {
+    var sockets: SocketTable {
         let tables = ["tcp", "tcp6"].compactMap {
             ThisProcess.text(at: "/proc/\(process)/net/\($0)")
         }
-        return SocketTable.clients(of: ports, in: tables.joined())
+        return SocketTable(tables.joined())
     }
 }

@@ -125,6 +125,17 @@ package struct Quadlet {
         return ports
     }
 
+    /// The container's ports to which the ingress connects.
+    private var domainPorts: [UInt16] {
+        let sections = file.settings.filter {
+            $0.isServiceOption && $0.key == "Domain" && !$0.value.isEmpty
+        }.map(\.section)
+        let ports = containerPorts
+        return sections.withoutRepeats.prefix(Limits.list).compactMap { section in
+            ports[section] ?? file.value(section, "Port").flatMap { UInt16(name.expand($0)) }
+        }
+    }
+
     /// The host ports that only `[X-Service]` implies.
     var optionalPorts: [UInt16] {
         guard takesFixedAddress, file.value("X-Martlet", "Ports") == nil else { return [] }
@@ -249,13 +260,13 @@ package struct Quadlet {
     /// Lets the requests of the ingress finish, before any `ExecStop=` of the file. A unit that no other
     /// instance stands in for does not wait, because new requests would fail meanwhile.
     private func drain(_ spec: UnitSpec, container: String) -> [(section: String, line: String)] {
-        let ports = containerPorts.filter { file.value($0.key, "Domain")?.isEmpty == false }.values
+        let ports = domainPorts
         guard !ports.isEmpty, name.template != nil || spec.isGlobal, !spec.isExclusive else {
             return []
         }
         let words =
             [UnitWords.quote(file.value("Container", "ContainerName") ?? container)]
-            + ports.sorted().map(String.init)
+            + ports.map(String.init)
         return [
             ("Service", "ExecStop=-\(ContainerPaths.helper) drain \(words.joined(separator: " "))")
         ]
@@ -270,7 +281,8 @@ package struct Quadlet {
         // A oneshot service is active only after its container has ended.
         if file.containerCheck != nil, !spec.isJob, file.value("Service", "Type") != "oneshot" {
             additions.addHealthReport(
-                container: file.value("Container", "ContainerName") ?? container)
+                container: file.value("Container", "ContainerName") ?? container, ports: domainPorts
+            )
         }
         return additions.lines
     }

@@ -53,9 +53,11 @@ struct QuadletAdditions {
     }
 
     /// For `Check=container`. The helper stays in the unit's cgroup, and ends with the container.
-    mutating func addHealthReport(container: String) {
+    mutating func addHealthReport(container: String, ports: [UInt16]) {
         let ready = Quadlet.readyFile(of: "%n")
-        let helper = "\(ContainerPaths.helper) health \(UnitWords.quote(container)) \(ready)"
+        let helper =
+            "\(ContainerPaths.helper) health \(UnitWords.quote(container)) \(ready)"
+            + ports.map { " \($0)" }.joined()
         lines += [
             ("Service", "ExecStartPost=/usr/bin/setsid --fork \(helper)"),
             ("Service", "ExecStopPost=/usr/bin/rm -f \(ready)"),
