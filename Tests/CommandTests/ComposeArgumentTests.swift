@@ -9,7 +9,7 @@ import Testing
             "--json compose --host h up --profile=x --file=a"
         ),
         ("compose -f a logs -f web", "compose logs --file a -f web"),
-        ("compose exec -f a web rm -f b", "compose exec --file a web rm -f b"),
+        ("compose exec -f a web rm -f b", "compose exec --file a web -- rm -f b"),
         ("compose -p up --help", "compose --help"),
     ])
     func optionsMayComeBeforeTheVerb(typed: String, parsed: String) throws {

@@ -2,6 +2,7 @@ import Base
 import ClusterModel
 import Testing
 import UnitFiles
+import Volumes
 import Wire
 
 @testable import Projects
@@ -197,6 +198,33 @@ private let job = "[X-Martlet]\nJob=yes"
         try cluster.up([shop[0]]) { $0.removesOrphans = true }
         #expect(cluster.settle() == .succeeded)
         #expect(cluster.stored == ["shop:db.service": "ok 0"])
+    }
+
+    @Test(arguments: [("Volume=other:/d", nil, 1), ("", 1, 1), ("Volume=data-%i:/e", 2, 0)])
+    func leavingAVolumeBehindIsNamed(_ volume: String, _ count: Int?, _ left: Int) throws {
+        var cluster = T()
+        try cluster.deploy([T.service("db", "ok 0", "Volume=data-1:/d")])
+        let plan = try cluster.up([T.service("db", count: count, volume)])
+        #expect(
+            plan.startsWithoutData
+                == Array(repeating: "'db' without its volume 'data-1'", count: left))
+    }
+
+    @Test func aServiceWithoutReplicasIsDoneWhenItHasStopped() throws {
+        var cluster = T()
+        try cluster.deploy([T.service("web", count: 1)])
+        try cluster.deploy([T.service("web", count: 0)])
+        #expect(cluster.order.last == "gone shop:web@1.service")
+    }
+
+    @Test func theVolumeOfAnotherProjectIsRefused() throws {
+        var cluster = T()
+        let record = VolumeRecord(name: "data", namespace: "blog", machine: "m1")
+        cluster.put(record.key, record.encoded)
+        let error = #expect(throws: (any Error).self) {
+            try cluster.up([T.service("db", "ok 0", "Volume=data:/d")])
+        }
+        #expect(error.debugDescription.contains("belongs to the project"))
     }
 
     @Test func aRenamedServiceNeverSharesItsVolume() throws {

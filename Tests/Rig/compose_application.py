@@ -22,6 +22,10 @@ def started(service):
     return services()[service]["since"]
 
 
+def mac_address():
+    return compose("exec", "--index", "1", "web", "cat", "/sys/class/net/eth0/address").stdout
+
+
 def holders():
     return [name for name in machines() if "shop_pgdata" in sh(name, "podman volume ls --quiet").split()]
 
@@ -78,16 +82,29 @@ def test_a_volume_of_a_built_image_that_is_not_kept_gets_a_warning():
 
 
 def test_a_new_version_replaces_only_what_has_changed():
-    database = started("db")
+    database, hardware = started("db"), mac_address()
     with slow_requests():
         assert SHOP.deploy_new_version() == {"web": ["Image"], "report": ["Image"]}
     assert started("db") == database
+    assert mac_address() == hardware, "the ARP entries for the replica are out of date"
 
 
 def test_a_broken_version_takes_the_whole_project_back():
     with edited(FILE, "  cache:\n", "  extra:\n    image: localhost/shop-cache\n  cache:\n"):
         SHOP.deploy_broken_version("payments + ", "NameError: name 'payments' is not defined")
     assert "extra" not in services()
+
+
+@slow
+def test_a_passing_healthcheck_does_not_hide_a_wrong_port():
+    with serving("a wrong port"), edited(FILE, "expose: [8080]", "expose: [8081]"):
+        assert "nothing listens on the domain's port 8081" in compose("up", "--no-build", code=1).stderr
+
+
+def test_the_database_does_not_start_empty_without_an_order():
+    with edited(FILE, "pgdata", "other"):
+        refused = subprocess.run(command("compose", "up", "-f", FILE), input="", capture_output=True, text=True)
+    assert refused.returncode == 2 and "'db' without its volume 'shop_pgdata'" in refused.stderr, refused
 
 
 def test_a_certificate_is_renewed():

@@ -36,6 +36,8 @@ package struct ComposeUpVerb: Verb {
     @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
     package var removeOrphans = false
     @Flag(help: "Do not wait for the deployment.") package var noBlock = false
+    @Flag(help: "Do not ask before a service starts without a volume that it has now.")
+    package var yes = false
     /// Docker's flags for what this command does anyway.
     @Flag(name: [.short, .long], help: .hidden) package var detach = false
     @Flag(help: .hidden) package var build = false
@@ -50,7 +52,7 @@ package struct ComposeUpVerb: Verb {
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
         // A build can take long, so whatever else can fail comes first.
-        _ = try draft.plan(isQuiet: false)
+        try confirm(draft.plan(isQuiet: false), session)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         var plan = try draft.plan()
         if !dryRun {
@@ -74,6 +76,13 @@ package struct ComposeUpVerb: Verb {
         if let failure = domains.failure { throw .failed(failure) }
     }
 
+    private func confirm(_ plan: DeploymentPlan, _ session: CommandContext) throws(CommandError) {
+        let services = plan.startsWithoutData.joined(separator: ", and ").printable
+        guard !services.isEmpty else { return }
+        session.note("warning: this starts \(services). The data stays on its machine, unused")
+        try session.confirm(yes || dryRun, "leave that data behind")
+    }
+
     private func show(_ plan: DeploymentPlan, of project: ComposeProject, _ session: CommandContext)
     {
         if !plan.orphans.isEmpty {
@@ -94,8 +103,10 @@ package struct ComposeUpVerb: Verb {
         var table = Table(["SERVICE", "ACTION", "CHANGES"])
         let changed = plan.entries.filter { $0.action != nil }
         for entry in changed {
+            let isRenamed = changed.count { $0.service.name == entry.service.name } > 1
             table.add([
-                entry.service.name, entry.action ?? "", entry.changes.joined(separator: ", "),
+                entry.service.name, entry.action ?? "",
+                isRenamed ? "the unit \(entry.name)" : entry.changes.joined(separator: ", "),
             ])
         }
         let isJoined = plan.writes.isEmpty && plan.record.isActive

@@ -25,7 +25,8 @@ final class DeploymentDisplay {
             (isRollingBack, printed) = (true, [])
             print("rolling back: \(cause)")
         }
-        for line in progress.lines where printed.insert([line.service, line.state]).inserted {
+        for line in progress.lines
+        where printed.insert([line.service, line.state, "\(line.count)"]).inserted {
             print(line.text)
         }
         let unfinished = progress.lines.filter { !$0.isDone }

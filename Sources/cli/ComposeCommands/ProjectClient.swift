@@ -15,7 +15,7 @@ struct ProjectClient {
     let session: CommandContext
 
     /// A deployment that has not changed for this long is shown again, and so is a lost store.
-    private static let reminder = Instant.Span.seconds(30)
+    private static let reminder = Instant.Span.seconds(10)
 
     init(_ name: String, _ session: CommandContext) { (self.name, self.session) = (name, session) }
 
@@ -39,9 +39,8 @@ struct ProjectClient {
         guard !all.isEmpty else {
             let others = view.projects.filter { !$1.services.isEmpty }.keys.sorted()
             throw .failed(
-                "project '\(name)' is not deployed. "
-                    + (others.isEmpty
-                        ? "Try 'martlet compose up'" : "Choose \(Formatting.names(others)) with -p")
+                "project '\(name)' is not deployed. Try 'martlet compose up'"
+                    + (others.isEmpty ? "" : ", or choose \(Formatting.names(others)) with -p")
             )
         }
         if let unknown = names.first(where: { name in !all.contains { $0.name == name } }) {
@@ -79,13 +78,19 @@ struct ProjectClient {
             {
                 return true
             }
-            guard let reason = mirror.staleness else {
+            guard let reason = mirror.staleness ?? storeFailure() else {
                 remind()
                 continue
             }
             session.note("cannot follow project '\(name)': \(reason); retrying")
         }
         return false
+    }
+
+    /// A member without a quorum keeps its watches open, so only a read shows that nothing can change.
+    private func storeFailure() -> String? {
+        do { _ = try scope() } catch { return error.message }
+        return nil
     }
 
     /// Shows the progress until the deployment or removal has ended, and throws unless it has succeeded.

@@ -70,6 +70,7 @@ package struct DeploymentPlan {
         restartDependents(request)
         addOthers(request, judge)
         try findReplaced()
+        try refuseForeignVolumes(in: request.project, view.volumes ?? [])
         for index in entries.indices { entries[index].classify() }
         guard !isSettled(judge) else { return }
         record = ProjectRecord(
@@ -87,15 +88,6 @@ package struct DeploymentPlan {
                 name: entry.name, old: stored.map { StoredUnitSpec(spec: $0, revision: 0) },
                 new: entry.wanted?.applied(to: stored))
         }
-    }
-
-    /// The new services that keep nothing. Docker would keep their containers' files over a restart.
-    package var addedWithoutVolumes: [String] {
-        entries.filter { entry in
-            guard entry.action == "add", let text = entry.wanted?.text else { return false }
-            let spec = UnitSpec(text, of: entry.name)
-            return spec.volumes.isEmpty && !spec.isJob
-        }.map(\.service.name)
     }
 
     private func checkCluster() throws(PlanRefusal) {

@@ -14,8 +14,12 @@ package struct DeploymentProgress: Equatable {
         /// One word, such as "waiting" or "healthy".
         package let state: String
         package let detail: String
+        /// The instances that are done.
+        package var count = 0
 
-        package var isDone: Bool { ["healthy", "completed", "removed"].contains(state) }
+        package var isDone: Bool {
+            ["healthy", "completed", "scheduled", "removed"].contains(state)
+        }
         package var text: String { "\(service): \(state)" + (detail.isEmpty ? "" : " (\(detail))") }
     }
 
@@ -84,11 +88,13 @@ package struct DeploymentProgress: Equatable {
             return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
         }
         guard service.change != .keep || !status.isReady else { return nil }
+        guard !status.isScheduled else { return line("scheduled", "") }
         let word = service.change == .update && record.phase == .deploying ? "updated" : "healthy"
         let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) \(word)" : ""
         let state =
             status.state == .started
             ? "starting" : status.state == .busy ? "running" : "\(status.state)"
-        return line(state, [count, status.detail].filter { !$0.isEmpty }.joined(separator: "; "))
+        let detail = [count, status.detail].filter { !$0.isEmpty }.joined(separator: "; ")
+        return Line(service: service.name, state: state, detail: detail, count: status.healthy)
     }
 }

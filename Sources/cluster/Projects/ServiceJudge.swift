@@ -36,6 +36,7 @@ struct ServiceStatus: Equatable, Sendable {
     var unready: String?
     var healthy = 0
     var desired = 0
+    var isScheduled = false
 
     var isReady: Bool { state <= .healthy }
 }
@@ -83,7 +84,11 @@ struct ServiceJudge {
         let spec = UnitSpec(desired.text, of: name)
         let count = name.isTemplate ? desired.instanceCount(spec) ?? 0 : 1
         guard desired.target == .launched else {
-            guard count > 0, expected == nil else { return ServiceStatus(state: .completed) }
+            guard count > 0, expected == nil else {
+                return view.runningInstances(of: service).first.map {
+                    ServiceStatus(state: .starting, detail: "'\($0.unit)' is stopping")
+                } ?? ServiceStatus(state: .completed)
+            }
             return ServiceStatus(state: .failing, detail: "'\(name)' is stopped", desired: count)
         }
         let units = name.isTemplate ? (0..<count).map { name.instance($0 + 1) } : [name]
@@ -197,7 +202,9 @@ struct ServiceJudge {
     private func status(ofJob name: UnitName, _ units: [UnitName], _ spec: UnitSpec)
         -> ServiceStatus
     {
-        guard spec.schedule == nil else { return ServiceStatus(state: .completed) }
+        guard spec.schedule == nil else {
+            return ServiceStatus(state: .completed, isScheduled: true)
+        }
         switch view.jobState(of: name.description) {
         case .succeeded?, .scheduled?: return ServiceStatus(state: .completed)
         case .failed?:

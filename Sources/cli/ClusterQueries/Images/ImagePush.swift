@@ -176,6 +176,6 @@ package final class ImagePush {
         return Outcome(
             names: names.map(\.tagged).withoutRepeats, digest: image.root.digest,
             reference: names[0].reference(to: image.root.digest), sentBytes: upload.sentBytes,
-            sentBlobs: upload.sentBlobs, blobs: image.blobs.count, copies: copies)
+            sentBlobs: upload.sentBlobs.count, blobs: image.blobs.count, copies: copies)
     }
 }

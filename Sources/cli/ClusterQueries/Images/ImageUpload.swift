@@ -11,7 +11,7 @@ internal import Wire
 /// Performs the steps of one `PushPlan`.
 final class ImageUpload {
     private(set) var sentBytes: UInt64 = 0
-    private(set) var sentBlobs = 0
+    private(set) var sentBlobs: Set<BlobID> = []
     private let session: CommandContext
     private let client: Client
     private let image: PushedImage
@@ -128,7 +128,7 @@ final class ImageUpload {
             }
             _ = session.loop.run(for: .milliseconds(50)) { false }
         }
-        sentBlobs += 1
+        sentBlobs.insert(blob.sha256)
         plan.accepted(blob.sha256, by: machine)
     }
 

@@ -78,6 +78,15 @@ enum FamiliarCommands {
         ),
         (["endpoint hashkv", "store endpoint hashkv"], "Use 'martlet store digest'"),
         (["endpoint", "store endpoint"], "Use 'martlet status'"),
+        (["compose config"], "Use 'martlet compose convert --model'"),
+        (["compose ls"], "Use 'martlet ps'"),
+        (
+            ["compose build", "compose pull", "compose push", "compose start"],
+            "'martlet compose up' does that"
+        ),
+        (["compose restart"], "Use 'martlet unit restart PROJECT:SERVICE'"),
+        (["compose stop"], "Use 'martlet unit stop PROJECT:SERVICE', or 'martlet compose down'"),
+        (["compose run"], "Use 'martlet compose exec'"),
         (["del"], "Use 'martlet store delete'"),
         (["make-mirror", "store make-mirror"], "Use 'martlet store mirror'"),
         (["store alarm disarm"], "Use 'martlet store alarm clear'"),
@@ -117,6 +126,14 @@ enum FamiliarCommands {
         case ("--rev", _): "Use --revision"
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
         case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
+        case ("--since", "martlet compose logs"): "There is no time filter; use --tail"
+        case ("--scale", "martlet compose up"): "Set 'scale' in the file"
+        case ("--pull", "martlet compose up"): "For a newer image, change its tag in the file"
+        case ("--force-recreate", "martlet compose up"):
+            "Use 'martlet unit restart PROJECT:SERVICE'"
+        case ("--no-deps", "martlet compose up"): "Only dependencies that have changed are updated"
+        case ("--format", "martlet compose ps"), ("-q", "martlet compose ps"): "Use --json"
+        case ("-e", "martlet compose exec"): "Begin the command with 'env NAME=VALUE'"
         case ("--restart", "martlet run"): "Instances are always restarted"
         case ("--rm", "martlet run"): "A container is always removed when its unit stops"
         case ("-i", "martlet run"), ("-t", "martlet run"), ("-it", "martlet run"):

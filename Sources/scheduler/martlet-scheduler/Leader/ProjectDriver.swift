@@ -17,6 +17,8 @@ final class ProjectDriver {
     private var controller = ProjectController()
     /// The revision of each project's record on which a step is being written, or has been.
     private var taken: [String: Int64] = [:]
+    /// When each deployment began, by its ID. The time in its record is from the client's clock.
+    private var starts: [UInt64: UInt64] = [:]
     private var timer: Timer?
     private var isScheduled = false
     private var isFailing = false
@@ -55,13 +57,19 @@ final class ProjectDriver {
         let rest = Loop.clock.since(began).nanoseconds * ProjectDriver.idleFactor
         schedule(after: max(ProjectDriver.interval, Instant.Span(nanoseconds: rest)))
         taken = taken.filter { view.projectRevisions[$0.key] == $0.value }
+        starts = view.projects.values.reduce(into: [:]) { [starts] in
+            $0[$1.id] = starts[$1.id] ?? min($1.since, Loop.wallClock.nanoseconds)
+        }
         for step in steps where taken[step.project] == nil {
             taken[step.project] = step.revision
             guard step.needsLog, let record = step.record else {
                 write(step, leading)
                 continue
             }
-            LogTail.read(record.failedUnit, on: record.failedMachine, client, in: view) {
+            LogTail.read(
+                record.failedUnit, on: record.failedMachine, since: starts[record.id] ?? 0, client,
+                in: view
+            ) {
                 [weak self] lines in
                 var step = step
                 step.record?.log = lines

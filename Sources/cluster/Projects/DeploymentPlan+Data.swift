@@ -1,0 +1,55 @@
+internal import Base
+internal import ClusterModel
+internal import Plans
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+/// What a deployment means for the services' data.
+extension DeploymentPlan {
+    /// The new services that keep nothing. Docker would keep their containers' files over a restart.
+    package var addedWithoutVolumes: [String] {
+        entries.filter { entry in
+            guard entry.action == "add", let text = entry.wanted?.text else { return false }
+            let spec = UnitSpec(text, of: entry.name)
+            return spec.volumes.isEmpty && !spec.isJob
+        }.map(\.service.name)
+    }
+
+    /// A phrase for each service that would start without a volume that it has, and that no other service
+    /// goes on using. That takes the operator's confirmation.
+    package var startsWithoutData: [String] {
+        let kept = entries.flatMap { $0.volumes(in: $0.wanted) }
+        let staying = Set(entries.filter { $0.wanted != nil }.map(\.service.name))
+        return entries.filter { staying.contains($0.service.name) }.flatMap { entry in
+            entry.volumes(in: entry.stored).filter { !kept.contains($0) }.map {
+                "'\(entry.service.name)' without its \($0)"
+            }
+        }.withoutRepeats
+    }
+
+    /// Docker would give the service that volume. Here it would get an empty one on another machine.
+    func refuseForeignVolumes(in project: String, _ records: [VolumeRecord]) throws(PlanRefusal) {
+        for entry in entries where entry.action != nil {
+            for volume in entry.volumes(in: entry.wanted) {
+                let owners = records.filter { !$0.abandoned && $0.volume == volume }.map(
+                    \.namespace)
+                guard let owner = owners.first, !owners.contains(project) else { continue }
+                throw .failed(
+                    "the \(volume) of '\(entry.service.name)' belongs to "
+                        + (owner.isEmpty ? "a unit without a namespace" : "the project '\(owner)'")
+                        + ", and cannot be shared. Give it another name"
+                        + (owner.isEmpty ? "" : ", or deploy with '-p \(owner)'"))
+            }
+        }
+    }
+}
+
+extension DeploymentPlan.Entry {
+    /// Those of its first instance.
+    fileprivate func volumes(in state: ProjectUnitState?) -> [UnitVolume] {
+        UnitSpec(state?.text ?? "", of: name).volumes.map {
+            $0.resolved(for: name.isTemplate ? name.instance(1) : name)
+        }
+    }
+}
