@@ -115,8 +115,8 @@ import Testing
         let nouns = [
             "health", "status", "top", "events", "dashboard", "webhook", "support-bundle",
             "cluster", "machine",
-            "backup",
-            "run", "ps", "unit", "volume", "secret", "template", "service", "dns", "trace",
+            "backup", "compose", "run", "ps", "unit", "volume", "image", "secret", "template",
+            "service", "dns", "ingress", "trace",
             "firewall", "store",
             "keys", "provision", "install", "cert",
             "token", "update", "update-server", "release",

@@ -219,7 +219,8 @@ private let job = "[X-Martlet]\nJob=yes"
 
     @Test func theVolumeOfAnotherProjectIsRefused() throws {
         var cluster = T()
-        let record = VolumeRecord(name: "data", namespace: "blog", machine: "m1")
+        let record = VolumeRecord(
+            name: "data", namespace: "blog", unit: "blog:db.service", machine: "m1")
         cluster.put(record.key, record.encoded)
         let error = #expect(throws: (any Error).self) {
             try cluster.up([T.service("db", "ok 0", "Volume=data:/d")])

@@ -117,7 +117,7 @@ def test_a_crash_of_an_ingress_machine():
 
 @slow
 def test_a_deployment_outlives_its_command_and_the_schedulers():
-    with serving("a deployment without its command"), edited(FILE, "CACHE_HOST: cache", "CACHE_HOST: cache\n      A: b"):
+    with serving("an unattended deployment"), edited(FILE, "CACHE_HOST: cache", "CACHE_HOST: cache\n      A: b"):
         compose("up", "--no-build", "--no-block")
         for name in ("n1", "n2", "n3"):
             node(name, "systemctl", "restart", "martlet-scheduler")
@@ -145,7 +145,7 @@ def test_the_data_outlives_the_project():
 
 def test_volumes_are_deleted_only_on_request():
     assert len(holders()) == 1
-    refused = subprocess.run(command("compose", "down", "-p", "shop", "-v"), stdin=subprocess.DEVNULL, capture_output=True)
+    refused = subprocess.run(command("compose", "down", "-p", "shop", "-v"), input=b"", capture_output=True)
     assert refused.returncode != 0 and b"--yes" in refused.stderr and "db" in services()
     compose("down", "--volumes", "--yes")
     assert holders() == [] and query("volume", "list") == [] and query("secret", "list") == []

@@ -155,4 +155,5 @@ class Site:
         self.await_health()
 
     def await_health(self):
-        until("the services are healthy", lambda: {row["state"] for row in services().values()} <= {"healthy", "scheduled"})
+        good = {"healthy", "scheduled", "succeeded"}
+        until("the services are healthy", lambda: {row["state"] for row in services().values()} <= good)

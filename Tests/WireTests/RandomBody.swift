@@ -67,7 +67,7 @@ struct RandomBody {
     private mutating func scalar(_ type: ProtobufCType) -> UInt64 {
         switch type {
         case PROTOBUF_C_TYPE_BOOL: generator.below(2)
-        case PROTOBUF_C_TYPE_ENUM:
+        case PROTOBUF_C_TYPE_ENUM, PROTOBUF_C_TYPE_INT32:
             UInt64(bitPattern: Int64(Int32(truncatingIfNeeded: number())))
         case PROTOBUF_C_TYPE_UINT32: UInt64(UInt32(truncatingIfNeeded: number()))
         default: number()
