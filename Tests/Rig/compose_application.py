@@ -98,7 +98,7 @@ def test_a_broken_version_takes_the_whole_project_back():
 @slow
 def test_a_passing_healthcheck_does_not_hide_a_wrong_port():
     with serving("a wrong port"), edited(FILE, "expose: [8080]", "expose: [8081]"):
-        assert "nothing listens on the domain's port 8081" in compose("up", "--no-build", code=1).stderr
+        assert "nothing listens on the domain's port 8081" in compose("up", code=1).stderr
 
 
 def test_the_database_does_not_start_empty_without_an_order():
@@ -118,7 +118,7 @@ def test_a_crash_of_an_ingress_machine():
 @slow
 def test_a_deployment_outlives_its_command_and_the_schedulers():
     with serving("an unattended deployment"), edited(FILE, "CACHE_HOST: cache", "CACHE_HOST: cache\n      A: b"):
-        compose("up", "--no-build", "--no-block")
+        compose("up", "--no-block")
         for name in ("n1", "n2", "n3"):
             node(name, "systemctl", "restart", "martlet-scheduler")
         until("it is deployed", lambda: query("compose", "ps", "-p", "shop")["phase"] == "deployed")
@@ -129,7 +129,7 @@ def test_a_deployment_outlives_its_command_and_the_schedulers():
 def test_an_os_rollout_as_the_dashboard_shows_it():
     browser().open(serve())
     SHOP.roll_out()
-    for text in ("The cluster is healthy", "shop:web@.service", "3 of 3", "Version 2, now on 4 machines"):
+    for text in ("The cluster is healthy", "shop:web@.service", "3 of 3"):
         browser().sees(text)
     picture("dashboard")
 

@@ -9,7 +9,7 @@ BLOG = Site(ROOT / "Tests" / "WordPress", "images/rows.php", "Hello from WordPre
 
 def test_one_command_makes_it_an_https_site():
     progress = BLOG.deploy().stderr
-    assert "'./data' becomes the volume" in progress
+    assert "/data' becomes the volume 'blog.data'" in progress
     assert progress.index("install: completed") < progress.index("web: starting"), progress
 
 
