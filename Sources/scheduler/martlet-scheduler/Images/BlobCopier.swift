@@ -16,8 +16,8 @@ final class BlobCopier {
     private var failures: [String: Instant] = [:]
 
     /// The time for one part while another machine has the blob too, and otherwise.
-    private static let impatience = Instant.Span.seconds(5)
-    private static let patience = Instant.Span.seconds(60)
+    private static let shortTimeout = Instant.Span.seconds(5)
+    private static let longTimeout = Instant.Span.seconds(60)
     private static let failureMemory = Instant.Span.seconds(300)
 
     init(_ client: Client, _ files: BlobFiles) { (self.client, self.files) = (client, files) }
@@ -42,8 +42,8 @@ final class BlobCopier {
         // Members stay before workers, and equal machines share the load.
         let ordered = holders.shuffled().sorted { rank($0) < rank($1) }
         let attempts =
-            (ordered.count > 1 ? ordered.map { ($0, BlobCopier.impatience) } : [])
-            + ordered.prefix(ImageCatalog::Limits.copies).map { ($0, BlobCopier.patience) }
+            (ordered.count > 1 ? ordered.map { ($0, BlobCopier.shortTimeout) } : [])
+            + ordered.prefix(ImageCatalog::Limits.copies).map { ($0, BlobCopier.longTimeout) }
         attempt(blob, attempts[...], to: destination, "no machine that is online has it", then)
     }
 
