@@ -33,7 +33,7 @@ struct DomainTests {
     @Test(arguments: [
         ("Port=80\nDomain=bücher.test", "xn--"),
         ("Port=53\nProtocol=udp\nDomain=a.test", "TCP port"),
-        ("Port=none\nDomain=a.test", "TCP port"),
+        ("Port=none\nDomain=a.test", "Port=none"),
     ])
     func aSectionSaysWhatIsWrongWithItsDomain(options: String, words: String) {
         let sections = ServiceSections(

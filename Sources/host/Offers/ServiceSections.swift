@@ -82,7 +82,7 @@ package struct ServiceSections {
 
     private mutating func finish(_ section: Section) {
         var offer = section.service
-        guard offer.domains.isEmpty || offer.transport == .tcp && !offer.isPortless else {
+        guard offer.domains.isEmpty || offer.transport == .tcp else {
             return report("Domain= needs a TCP port", at: section.place)
         }
         if section.hasAutomaticPort, offer.port == 0 {
