@@ -5,35 +5,20 @@ import Glibc
 import Ingress
 import NetworkModel
 
-/// Brings haproxy to the wanted configuration, one step at a time, and says what it serves.
+/// Carries out the steps of `ProxyController` on haproxy's files and its master's socket.
 ///
 /// systemd starts haproxy on request. A configuration that haproxy rejects never replaces the last one.
 final class ProxyRunner {
     var onChange: () -> Void = {}
     private(set) var failure: String?
-    /// Nil while haproxy does not run.
-    private(set) var served: Sites?
 
     private let loop: Loop
     private let files: IngressFiles
     private let log: Log
-    private var wanted: ProxyConfig?
-    private var written: ProxyConfig?
-    /// What the worker process has; nil if that is unknown.
-    private var applied: ProxyConfig?
-    /// What a reload is to load, and the worker that it replaces.
-    private var loading: (config: ProxyConfig, worker: Substring)?
-    private var silentSince: Instant?
-    /// After a failure, the same configuration is not tried before this.
-    private var retry = Instant.zero
-    private var hasWriteFailed = false
-    private var isBusy = false
+    private var controller = ProxyController()
     private var isClosed = false
 
     private static let program = "/usr/sbin/haproxy"
-    private static let pause = Instant.Span.seconds(5)
-    /// haproxy may take this long to start.
-    private static let startup = Instant.Span.seconds(5)
     /// A line of commands must fit into haproxy's buffer.
     private static let commandsInLine = 60
 
@@ -42,33 +27,49 @@ final class ProxyRunner {
     }
 
     var isConfigured: Bool { FileStamp(of: ProxyConfig.path) != nil }
+    var served: Sites? { controller.served }
     var hasResult: Bool { served != nil || failure != nil }
 
     func serve(_ sites: Sites) {
-        guard sites != wanted?.sites else { return }
-        (wanted, retry) = (ProxyConfig(sites, after: wanted), .zero)
-        check()
+        if controller.want(sites) { check() }
     }
 
     func check() {
-        guard let config = wanted, !isBusy, !isClosed else { return }
+        guard controller.hasSites, !isClosed else { return }
         guard FileStamp(of: ProxyRunner.program) != nil else {
             return report("haproxy is not installed; install the package 'haproxy'")
         }
-        isBusy = true
-        guard config != written, loop.now >= retry else { return inspect() }
-        write(config) { [self] reason in
-            hasWriteFailed = reason != nil
-            if let reason { fail(reason) } else { written = config }
-            inspect()
-        }
+        if let step = controller.begin(at: loop.now) { perform(step) }
     }
 
     func close() { isClosed = true }
 
     // MARK: Steps
 
-    private func write(_ config: ProxyConfig, then: @escaping (_ failure: String?) -> Void) {
+    private func perform(_ step: ProxyController.Step) {
+        switch step {
+        case .write(let config, let validates):
+            write(config, validates: validates) { [self] in
+                proceed(controller.wrote(config, failure: $0, at: loop.now))
+            }
+        case .inspect: inspect()
+        case .run(let commands, let config):
+            run(commands[...]) { [self] isDone in
+                proceed(controller.ran(reached: isDone ? config : nil, at: loop.now))
+            }
+        case .reload(let config): reload(config)
+        }
+    }
+
+    private func proceed(_ next: ProxyController.Step?) {
+        guard !isClosed else { return }
+        report(controller.failure)
+        if let next { perform(next) }
+    }
+
+    private func write(
+        _ config: ProxyConfig, validates: Bool, then: @escaping (_ failure: String?) -> Void
+    ) {
         let commit = { [self] () -> String? in
             guard !isClosed else { return nil }
             do throws(FileError) {
@@ -78,7 +79,7 @@ final class ProxyRunner {
             }
             return nil
         }
-        guard config.fingerprint != written?.fingerprint else { return then(commit()) }
+        guard validates else { return then(commit()) }
         let candidate = ProxyConfig.path + ".next"
         do {
             try files.writeParts(of: config)
@@ -96,57 +97,24 @@ final class ProxyRunner {
 
     private func inspect() {
         send("@1 show info") { [self] answer in
-            let field = { (name: String) in
-                answer?.split(separator: "\n").first { $0.hasPrefix(name) }?.dropFirst(name.count)
+            if let worker = ProxyController.Worker(info: answer ?? "") {
+                return proceed(controller.found(worker, at: loop.now))
             }
-            guard let worker = field("Pid: ") else { return noticeSilence() }
-            silentSince = nil
-            if let loading, loading.worker != worker {
-                (applied, self.loading) = (loading.config, nil)
-            }
-            if applied?.fingerprint[...] != field("description: ") { applied = nil }
-            update(worker)
+            if isConfigured, !isClosed { files.requestProxy() }
+            proceed(controller.foundNoWorker(reason: ProxyRunner.reasonForSilence, at: loop.now))
         }
     }
 
-    /// While the files cannot be written, as on a full disk, the instances are still kept up to date.
-    private var next: ProxyConfig? {
-        guard hasWriteFailed, let wanted, let applied, applied.fingerprint == written?.fingerprint
-        else { return written }
-        return applied.taking(instancesOf: wanted)
-    }
-
-    private func update(_ worker: Substring) {
-        guard let config = next, !isClosed else { return finish() }
-        guard config != applied else {
-            served = config.sites
-            if config == wanted, config == written { report(nil) } else { onChange() }
-            return finish()
-        }
-        guard let commands = applied.flatMap(config.commands) else { return reload(config, worker) }
-        run(commands[...]) { [self] isDone in
-            applied = isDone ? config : nil
-            if !isDone { hasWriteFailed = false }
-            update(worker)
-        }
-    }
-
-    /// Before haproxy 2.7, the answer does not say whether it has worked; the next inspection does.
-    private func reload(_ config: ProxyConfig, _ worker: Substring) {
-        guard loop.now >= retry else { return finish() }
-        loading = (config, worker)
+    private func reload(_ config: ProxyConfig) {
         send("reload") { [self] answer in
-            if let answer, answer.hasPrefix("Success=1") {
-                files.removeParts(notIn: config)
-                return inspect()
-            }
-            retry = loop.now + ProxyRunner.pause
-            if let answer, answer.hasPrefix("Success=0") {
-                fail("haproxy cannot reload: \(ProxyRunner.alerts(answer))")
-            } else {
-                files.removeParts(notIn: config)
-            }
-            finish()
+            let answer = answer ?? ""
+            let failure =
+                answer.hasPrefix("Success=0")
+                ? "haproxy cannot reload: \(ProxyRunner.alerts(answer))" : nil
+            if failure == nil { files.removeParts(notIn: config) }
+            proceed(
+                controller.reloaded(
+                    isConfirmed: answer.hasPrefix("Success=1"), failure: failure, at: loop.now))
         }
     }
 
@@ -165,29 +133,13 @@ final class ProxyRunner {
         }
     }
 
-    private func noticeSilence() {
-        if isConfigured, !isClosed { files.requestProxy() }
-        (applied, loading) = (nil, nil)
-        let since = silentSince ?? loop.now
-        silentSince = since
-        guard written != nil, loop.now.since(since) >= ProxyRunner.startup else { return finish() }
-        served = nil
+    private static var reasonForSilence: String {
         let hasMaster = FileStamp(of: ProxyConfig.masterSocket) != nil
         let taken = IngressHost.ports.first { !hasMaster && ThisMachine.callers(at: $0) != nil }
-        report(
-            taken.map { "haproxy cannot start, because another program or a unit has port \($0)" }
-                ?? "haproxy does not answer; see 'journalctl -u \(IngressHost.proxyUnit)'")
-        finish()
-    }
-
-    private func finish() {
-        isBusy = false
-        if wanted != written, loop.now >= retry { check() }
-    }
-
-    private func fail(_ reason: String) {
-        retry = loop.now + ProxyRunner.pause
-        report(reason)
+        return taken.map {
+            "haproxy cannot start, because another program or a unit has port \($0)"
+        }
+            ?? "haproxy does not answer; see 'journalctl -u \(IngressHost.proxyUnit)'"
     }
 
     private func report(_ reason: String?) {
