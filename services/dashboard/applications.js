@@ -4,11 +4,12 @@ import { badge, card, code, empty, events, facts, h, link, muted, table, time } 
 
 const at = (text) => text && time(Date.parse(text));
 const healthy = (row) => (row.job && !row.desired ? "–" : `${row.healthy} of ${row.desired}`);
+const image = (row) => (row.image ? h("code.name", { title: row.image }, row.image.replace(/(@sha256:.{12}).+/, "$1")) : "–");
 const note = (row) => row.update || (row.next_run && [muted("next run "), at(row.next_run)]) || "–";
 
 export const applicationTable = (rows) => table({
   Application: (row) => link("applications", row.name), State: (row) => badge(row.state), Healthy: healthy,
-  Restarts: (row) => row.restarts, Image: (row) => (row.image ? h("code.name", {}, row.image) : "–"), Update: note,
+  Restarts: (row) => row.restarts, Image: image, Update: note,
 }, rows);
 
 export const unitTable = (rows) => table({
