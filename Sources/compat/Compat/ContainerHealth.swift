@@ -16,6 +16,10 @@ package struct ContainerHealth: Equatable, Sendable {
 
     private static let defaultTime = Instant.Span.seconds(30)
     private static let startPause = Instant.Span.milliseconds(500)
+    /// Most containers are ready within their first seconds.
+    private static let early = (
+        age: Instant.Span.seconds(10), pause: Instant.Span.milliseconds(200)
+    )
     /// For how long after its start period a container that has not passed is still checked often.
     private static let startAllowance = Instant.Span.seconds(300)
 
@@ -50,6 +54,7 @@ package struct ContainerHealth: Equatable, Sendable {
         isHealthy = success || isHealthy && failures < retries
         let end = startPeriod.nanoseconds + ContainerHealth.startAllowance.nanoseconds
         guard !hasPassed, age.nanoseconds < end else { return interval }
-        return min(interval, max(ContainerHealth.startPause, took))
+        let pause = age < Self.early.age ? Self.early.pause : Self.startPause
+        return min(interval, max(pause, took))
     }
 }
