@@ -219,6 +219,18 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         }
     }
 
+    @Test(arguments: [
+        ("/var", true), ("/var/lib/containers", true), ("/var/li", false), ("/boot", false),
+    ])
+    func onlyAFullDiskThatUnitsNeedIsAPenalty(path: String, isPenalty: Bool) {
+        var record = MachineRecord(id: "m1", cpu: 2_000, memory: 1 << 30)
+        record.health = MachineHealth(disks: [DiskUsage(path: path, usedPercent: 100, freeBytes: 0)]
+        )
+        stage.store.set(key(SystemKeys.machines, "m1"), record.encoded)
+        #expect(stage.run("machine why m1") == 0)
+        #expect(stage.out.contains("its disk is full") == isPenalty)
+    }
+
     @Test func onlyAnOfflineMachineIsRemoved() {
         place("a.service", on: "m1", UnitReport(active: "active"))
         #expect(stage.run("machine label m1 disk=ssd") == 0)

@@ -30,6 +30,16 @@ import UnitFiles
         #expect(try spread(&harness).sorted() == (isDestroyed ? [4, 4, 4] : [3, 4, 5]))
     }
 
+    @Test func aMachineWithAFullDiskIsTheLastChoice() throws {
+        var harness = harness()
+        var full = Machine(name: "m1", id: "id-m1", cpu: 4_000, memory: 8 << 30)
+        full.hasFullDisk = true
+        harness.placement.set(machine: "m1", full, at: harness.now)
+        try harness.want("pinned", "MachineID=m1")
+        #expect(try spread(&harness) == [0, 6, 6])
+        #expect(harness["pinned"] == ["m1"])
+    }
+
     @Test func severalFailingUnitsPenalizeTheirMachineUntilTheyAreGone() throws {
         var harness = harness()
         for name in ["a", "b"] { try harness.want(name, "MachineID=m1") }

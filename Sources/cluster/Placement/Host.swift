@@ -47,6 +47,8 @@ package struct Machine: Equatable, Sendable {
     package var cpu: Int
     package var memory: Int
     package var hasNetwork = false
+    /// It has no space for images or volumes.
+    package var hasFullDisk = false
     package var isCordoned = false
     package var isDraining = false
     /// Nil: it does not say.
@@ -132,6 +134,7 @@ struct Capacity: Equatable, Sendable {
     private var measuredCPU = 0.0
     private var measuredMemory = 0.0
     private(set) var pressure = 0.0
+    private(set) var hasFullDisk = false
     /// A penalty for units that keep failing on the machine.
     var failurePenalty = 0.0
     /// See `RolloutHints`.
@@ -151,6 +154,7 @@ struct Capacity: Equatable, Sendable {
         measuredMemory = Double(load.memory) * perMemory * Limits.measured
         let part = max(load.cpuPressure, load.memoryPressure, load.diskPressure)
         pressure = Double(part) / 1_000 * Limits.strain
+        hasFullDisk = machine.hasFullDisk
         update()
     }
 
@@ -197,6 +201,8 @@ struct Capacity: Equatable, Sendable {
             memoryShare + weight.likelyMemory * perMemory)
     }
 
-    /// The penalty for pressure, failing units and a rollout.
-    var penalty: Double { pressure + failurePenalty + rolloutPenalty }
+    /// The penalty for pressure, failing units, a rollout and a full disk.
+    var penalty: Double {
+        pressure + failurePenalty + rolloutPenalty + (hasFullDisk ? Limits.avoided : 0)
+    }
 }

@@ -11,6 +11,7 @@ extension Placement {
         package var failingUnits = 0
         package var forFailures = 0.0
         package var forPressure = 0.0
+        package var hasFullDisk = false
     }
 
     package func penalties(of machine: String) -> Penalties {
@@ -18,7 +19,8 @@ extension Placement {
         return Penalties(
             failingUnits: machines.hosts[host].failing.count,
             forFailures: machines.capacities[host].failurePenalty,
-            forPressure: machines.capacities[host].pressure)
+            forPressure: machines.capacities[host].pressure,
+            hasFullDisk: machines.capacities[host].hasFullDisk)
     }
 
     /// By unit, the machines that it has had to leave after repeated failures, and may not return to yet.

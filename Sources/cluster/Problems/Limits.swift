@@ -32,9 +32,6 @@ enum Limits {
     static let backupSeconds: UInt64 = 3 * 3_600
     static let backupCatchUp = Instant.Span.seconds(600)
 
-    /// A disk is filling if it is both this full and has less than this free.
-    static let diskWarning = (percent: UInt32(90), free: UInt64(20 << 30))
-    static let diskError = (percent: UInt32(97), free: UInt64(2 << 30))
     /// With fewer old revisions than this, or than it has keys, a store is not worth compacting.
     static let oldRevisions: Int64 = 1_000
     /// A store that was never compacted is a warning from either of these on.

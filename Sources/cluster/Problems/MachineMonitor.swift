@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 package import Wire
 
 /// Turns what a machine observes of itself into its `MachineHealth`, which changes only notably.
@@ -167,7 +168,7 @@ extension DiskUsage {
 
     fileprivate func differsNotably(from old: DiskUsage) -> Bool {
         let change = max(usedPercent, old.usedPercent) - min(usedPercent, old.usedPercent)
-        guard max(usedPercent, old.usedPercent) + 5 >= Limits.diskWarning.percent else {
+        guard max(usedPercent, old.usedPercent) + 5 >= DiskUsage.fillingPercent else {
             return change >= 5
         }
         return change >= 2 || freeBytes < old.freeBytes / 2 || old.freeBytes < freeBytes / 2

@@ -62,14 +62,11 @@ extension ClusterView {
 
     private func disks(of name: String) -> [Finding] {
         (machines[name]?.health?.disks ?? []).compactMap { disk in
-            let exceeds = { (limit: (percent: UInt32, free: UInt64)) in
-                disk.usedPercent >= limit.percent && disk.freeBytes < limit.free
-            }
-            guard exceeds(Limits.diskWarning) else { return nil }
+            guard disk.isFilling else { return nil }
             return Finding(
                 problem(
                     "disk/\(name)\(disk.path)", .diskFilling,
-                    exceeds(Limits.diskError) ? .error : .warning, on: name,
+                    disk.isFull ? .error : .warning, on: name,
                     "has a disk that is \(disk.usedPercent)% full: \(disk.path), with \(disk.freeBytes >> 20) MiB free",
                     run: shell(name, "du -xh --max-depth=3 \(disk.path.shellWord)")))
         }

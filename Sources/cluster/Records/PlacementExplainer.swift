@@ -74,7 +74,7 @@ package struct PlacementExplainer {
     private func penalties(of machine: String) -> [String] {
         let penalties = placement.penalties(of: machine)
         let percent = { (share: Double) in Int((share * 100).rounded()) }
-        var phrases: [String] = []
+        var phrases = penalties.hasFullDisk ? ["last choice, because its disk is full"] : []
         if penalties.failingUnits > 0 {
             let amount = percent(penalties.forFailures)
             phrases.append(
