@@ -306,7 +306,8 @@ let package = Package(
                 "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
-                "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "Wire", "Base", "Balance",
+                "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "ClusterModel", "Wire", "Base",
+                "Balance",
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
             ]),
         // scheduler

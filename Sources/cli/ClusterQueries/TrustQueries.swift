@@ -1,5 +1,6 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 package import CommandBase
 internal import EventLoop
 package import Join

@@ -146,6 +146,19 @@ package struct ProvisioningStatus: Equatable, Sendable {
 }
 
 extension Operation {
+    package static func put(_ key: [UInt8], _ value: [UInt8]) -> Operation {
+        Operation(operation: .put(PutRequest(key: key, value: value)))
+    }
+
+    package static func delete(_ key: [UInt8]) -> Operation {
+        Operation(operation: .deleteRange(DeleteRangeRequest(key: key)))
+    }
+
+    /// Deletes the key if there is no value.
+    package static func write(_ key: [UInt8], _ value: [UInt8]?) -> Operation {
+        value.map { put(key, $0) } ?? delete(key)
+    }
+
     /// The key that it writes; empty if it writes none or several.
     package var key: [UInt8] {
         switch operation {

@@ -101,7 +101,7 @@ extension ImageRecords {
         new.unusedSince = 0
         return TxnRequest(
             compare: [Compare(target: .value, key: key.key, value: old.encoded)],
-            success: [.putting(key, new.encoded)])
+            success: [.put(key.key, new.encoded)])
     }
 
     private static func scopes(of namespace: String) -> [String] { [namespace, ""].withoutRepeats }
@@ -138,15 +138,5 @@ extension ImageRecords {
     package var namedBlobs: [BlobID: UInt64] {
         let blobs = (Array(images.values) + uploads.values).flatMap(\.blobs)
         return Dictionary(blobs.map { ($0.sha256, $0.size) }, uniquingKeysWith: max)
-    }
-}
-
-extension Operation {
-    static func putting(_ key: ImageKey, _ value: [UInt8]) -> Operation {
-        Operation(operation: .put(PutRequest(key: key.key, value: value)))
-    }
-
-    static func deleting(_ key: ImageKey) -> Operation {
-        Operation(operation: .deleteRange(DeleteRangeRequest(key: key.key)))
     }
 }

@@ -69,7 +69,7 @@ package struct ImageUsage {
         let keys = isKept ? [name.tagKey(in: namespace)] : [key] + tags
         return TxnRequest(
             compare: ImageUsage.unchanged(after: revision, in: namespace),
-            success: keys.map(Operation.deleting))
+            success: keys.map { Operation.delete($0.key) })
     }
 
     private func image(named name: ImageName, in namespace: String) throws(RequestError) -> ImageKey
@@ -97,10 +97,12 @@ package struct ImageUsage {
             if !isKept, record.unusedSince != 0, record.unusedSince <= now,
                 now - record.unusedSince >= Limits.unusedSeconds
             {
-                operations += ([image.key] + (tags[image.key] ?? [])).map(Operation.deleting)
+                operations += ([image.key] + (tags[image.key] ?? [])).map {
+                    Operation.delete($0.key)
+                }
             } else if isKept != (record.unusedSince == 0) {
                 record.unusedSince = isKept ? 0 : now
-                operations.append(.putting(image.key, record.encoded))
+                operations.append(.put(image.key.key, record.encoded))
             }
         }
         guard !operations.isEmpty else { return nil }

@@ -127,6 +127,6 @@ package struct PushPlan {
         let record = ImageKey(.upload, upload, in: namespace).key
         return TxnRequest(
             compare: [Compare(result: .greater, target: .mod, key: record, number: 0)],
-            success: writes.keys.sorted().map { .putting($0, writes[$0]!) })
+            success: writes.keys.sorted().map { .put($0.key, writes[$0]!) })
     }
 }

@@ -48,7 +48,7 @@ package struct IngressPlanner: Sendable {
             ?? Compare(target: .mod, key: key, number: 0)
         return TxnRequest(
             compare: [guardOfHead],
-            success: Array(changes.prefix(IngressLimits.batch)) + [.write(key, head.encoded)])
+            success: Array(changes.prefix(IngressLimits.batch)) + [.put(key, head.encoded)])
     }
 
     /// Deletions come first, so that no batch leaves a name with two owners.
@@ -60,7 +60,7 @@ package struct IngressPlanner: Sendable {
             old.keys.filter { new[$0] == nil }.sorted()
             + new.keys.filter { new[$0] != old[$0] }.sorted()
         return hosts.map { Operation.write(SystemKeys.domains + $0.utf8, new[$0]?.encoded) }
-            + removed.map { Operation.write(SystemKeys.ingressStatuses + $0.utf8, nil) }
+            + removed.map { Operation.delete(SystemKeys.ingressStatuses + $0.utf8) }
     }
 
     private static func knownMachines(_ view: ClusterView) -> Set<String> {
@@ -139,14 +139,5 @@ extension DomainRecord {
         if !rules[index].targets.contains(claim.target) {
             rules[index].targets.append(claim.target)
         }
-    }
-}
-
-extension Operation {
-    /// Puts the value, or deletes the key if that is nil.
-    package static func write(_ key: [UInt8], _ value: [UInt8]?) -> Operation {
-        Operation(
-            operation: value.map { .put(PutRequest(key: key, value: $0)) }
-                ?? .deleteRange(DeleteRangeRequest(key: key)))
     }
 }

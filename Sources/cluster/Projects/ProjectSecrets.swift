@@ -1,3 +1,4 @@
+internal import ClusterModel
 internal import Records
 internal import Wire
 

@@ -27,7 +27,7 @@ struct ServiceStatus: Equatable, Sendable {
     }
 
     var state: State
-    /// A sentence on the instance that has this state; empty if all is well.
+    /// A sentence on the instance that has this state; empty if it is ready.
     var detail = ""
     /// Where its logs are.
     var unit = ""

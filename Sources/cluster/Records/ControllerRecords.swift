@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 package import Placement
 internal import Volumes
 package import Wire
@@ -99,16 +100,6 @@ extension RebootRecord {
             asked: note.asked, granted: note.granted, reason: note.reason,
             exclusive: note.isExclusive, drainSeconds: note.drainSeconds, wave: note.wave,
             keepsUnits: note.keepsUnits)
-    }
-}
-
-extension Operation {
-    package static func put(_ key: [UInt8], _ value: [UInt8]) -> Operation {
-        Operation(operation: .put(PutRequest(key: key, value: value)))
-    }
-
-    package static func delete(_ key: [UInt8]) -> Operation {
-        Operation(operation: .deleteRange(DeleteRangeRequest(key: key)))
     }
 }
 

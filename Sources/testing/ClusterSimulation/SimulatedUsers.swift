@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Records
 import Simulation
 import UnitFiles

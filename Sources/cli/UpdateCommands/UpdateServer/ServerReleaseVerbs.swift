@@ -1,5 +1,6 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import Omaha

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import Daemon
 import EventLoop
 import Ingress

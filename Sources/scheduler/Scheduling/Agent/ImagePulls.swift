@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import Containers
 internal import Placement
 internal import Records

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import EventLoop
 import Records
 import Timeline
