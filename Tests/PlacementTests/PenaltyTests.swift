@@ -30,11 +30,32 @@ import UnitFiles
         #expect(try spread(&harness).sorted() == (isDestroyed ? [4, 4, 4] : [3, 4, 5]))
     }
 
+    private func fillDisk(of name: String, _ harness: inout PlacementHarness) {
+        var machine = Machine(name: name, id: "id-" + name, cpu: 4_000, memory: 8 << 30)
+        machine.hasFullDisk = true
+        harness.placement.set(machine: name, machine, at: harness.now)
+    }
+
+    @Test(arguments: [
+        ("", true), ("Exclusive=yes", true), ("Sticky=yes", false), ("Ports=80", false),
+    ])
+    func anInstanceLeavesAFullDiskWithItsNextVersion(option: String, moves: Bool) throws {
+        var harness = harness()
+        try harness.want("web@", "Count=3\n\(option)")
+        try harness.settle()
+        let machine = try #require(harness["web@1"].first)
+        fillDisk(of: machine, &harness)
+        try harness.settle()
+        #expect(harness.stops.isEmpty)
+        try harness.want("web@", "Count=3\n\(option)", revision: 2)
+        try harness.settle()
+        #expect(harness.stops == (moves ? ["web@1.service \(machine)"] : []))
+        #expect(harness["web@1"].count == 1)
+    }
+
     @Test func aMachineWithAFullDiskIsTheLastChoice() throws {
         var harness = harness()
-        var full = Machine(name: "m1", id: "id-m1", cpu: 4_000, memory: 8 << 30)
-        full.hasFullDisk = true
-        harness.placement.set(machine: "m1", full, at: harness.now)
+        fillDisk(of: "m1", &harness)
         try harness.want("pinned", "MachineID=m1")
         #expect(try spread(&harness) == [0, 6, 6])
         #expect(harness["pinned"] == ["m1"])
