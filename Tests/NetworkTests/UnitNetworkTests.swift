@@ -22,6 +22,14 @@ import UnitFiles
         )
     }
 
+    @Test func aUnitKeepsItsAutomaticPortWhenItsFirstChoiceBecomesFree() throws {
+        let (file, name) = (UnitFile("[X-Service]\nPort=auto"), try UnitName("web.service"))
+        let first = try #require(HostPorts(file, of: name) { _ in false })
+        let second = try #require(HostPorts(file, of: name) { first.allocated.contains($0) })
+        #expect(first != second)
+        #expect(HostPorts(file, of: name, current: second.ports) { _ in false } == second)
+    }
+
     @Test func aServiceNeedsNoHostPortOfItsOwn() throws {
         let (source, service) = try install(Self.web)
         #expect(

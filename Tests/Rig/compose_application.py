@@ -95,6 +95,15 @@ def test_a_broken_version_takes_the_whole_project_back():
     assert "extra" not in services()
 
 
+def test_a_mistyped_image_does_not_restart_the_database():
+    question = ("exec", "db", "psql", "-tAc", "SELECT pg_postmaster_start_time()")
+    before = compose(*question).stdout
+    with serving("a mistyped image"), edited(FILE, "build: {context: images, target: db}", "image: localhost:1/db"):
+        errors = compose("up", "--no-build", "db", code=1).stderr
+    assert "cannot pull" in errors and "back at its previous version, and healthy" in errors, errors
+    assert compose(*question).stdout == before
+
+
 @slow
 def test_a_passing_healthcheck_does_not_hide_a_wrong_port():
     with serving("a wrong port"), edited(FILE, "expose: [8080]", "expose: [8081]"):

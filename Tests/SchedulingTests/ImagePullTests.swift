@@ -57,6 +57,32 @@ import Wire
         #expect(harness.report(Self.unit)?.trouble.hasSuffix("is unreachable") == true)
     }
 
+    @Test(arguments: ["pulling", "failed", "crashed", "requested"])
+    mutating func aRollbackRestartsOnlyAProcessThatMayHaveTheNewFile(event: String) {
+        assign("web@" + Self.digests[0])
+        pulled(nil)
+        harness.run(Self.unit)
+        let before = harness.report(Self.unit)
+        assign("web@" + Self.digests[1])
+        if event == "requested" {
+            pulled(nil)
+            harness.fail(Self.unit, .unconfirmed)
+        } else if event != "pulling" {
+            harness.send(.image(.pullFailed(for: Self.unit, "the disk is full")))
+        }
+        if event == "crashed" { harness.set(Self.unit, "activating", "active") }
+        _ = harness.takeJobs()
+        assign("web@" + Self.digests[0])
+        pulled(nil)
+        guard ["pulling", "failed"].contains(event) else {
+            return #expect(harness.takeJobs() == ["restart \(Self.unit)"])
+        }
+        #expect(harness.report(Self.unit) == before)
+        harness.restart()
+        pulled(nil)
+        #expect(harness.takeJobs() == [])
+    }
+
     @Test mutating func aRemovalDoesNotWaitForThePull() {
         assign("web@" + Self.digests[0])
         harness.assign(Self.unit, "", .gone)

@@ -8,7 +8,7 @@ internal import UnitFiles
 ///
 /// Invariants:
 /// - A running unit is stopped only if its assignment says so, to restart it with a new unit file,
-///   or because it is unhealthy.
+///   or because it is unhealthy. A file that is taken back before the restart causes none.
 /// - A unit that is only loaded may be started by systemd (a dependency, a timer, a socket) and is
 ///   left running.
 /// - An assignment that is missing from the store stops nothing: the unit keeps running and is
@@ -139,8 +139,15 @@ package struct Reconciler: Equatable, Sendable {
         case doubtful
     }
 
+    /// A process whose assignment has been replaced, and that systemd has not been asked to restart.
+    private struct OldProcess: Equatable {
+        let desired: DesiredUnit
+        var health: Health
+    }
+
     private struct Entry: Equatable {
         var desired: DesiredUnit?
+        var oldProcess: OldProcess?
         var runtimeOptions = RuntimeOptions()
         /// The hash of the unit file on this machine; 0 if it must be written again.
         var installed: UInt64?
@@ -209,6 +216,17 @@ package struct Reconciler: Equatable, Sendable {
             desired?.isStarted = false
             startRequest = state.hasProcess ? .known : .doubtful
             failed(at: now)
+        }
+
+        /// Counts the old process as started if its assignment is back, as after a failed pull.
+        mutating func keepOldProcess() -> Bool {
+            guard let old = oldProcess, desired?.isStarted == false,
+                desired?.isSame(as: old.desired) == true, [.well, .unchecked].contains(old.health)
+            else { return false }
+            desired?.isStarted = true
+            (health, proof, trouble) = (old.health, .never, "")
+            (isReturning, mayHaveStartJob) = (false, false)
+            return true
         }
 
         /// Whether the assignment is to run the unit, and the last attempt failed.
@@ -328,6 +346,11 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { entry in
             entry.isStray = false
             if let old = entry.desired, old.isSame(as: desired) { return }
+            if let old = entry.desired, old.target == .running, entry.runsAsOrdered,
+                !entry.awaitsJob, !entry.runtimeOptions.isExclusive
+            {
+                entry.oldProcess = OldProcess(desired: old, health: entry.health)
+            }
             var desired = desired
             // It begins anew with another text, when that is asked for, and after it was stopped.
             desired.isStarted =
@@ -350,6 +373,9 @@ package struct Reconciler: Equatable, Sendable {
                 entry.runtimeOptions = RuntimeOptions(desired.text, of: name)
             }
             entry.desired = desired
+            if desired.target != .running || entry.runtimeOptions.isExclusive {
+                entry.oldProcess = nil
+            }
             if entry.startRequest == .doubtful { entry.startRequest = .known }
         }
     }
@@ -411,7 +437,7 @@ package struct Reconciler: Equatable, Sendable {
             }
             if state.hasProcess, !isOldProcess { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
-            entry.state = state
+            (entry.state, entry.oldProcess) = (state, nil)
             if entry.startRequest == .doubtful, state.hasProcess {
                 entry.desired?.isStarted = true
                 entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
@@ -435,6 +461,7 @@ package struct Reconciler: Equatable, Sendable {
 
     /// Somebody has looked at a unit that is up.
     package mutating func looked(_ name: String, _ health: Health, at now: Instant) {
+        entries[name]?.oldProcess?.health = health
         guard let old = entries[name], old.state.isUp, old.runtimeOptions.health != nil else {
             return
         }
@@ -496,6 +523,7 @@ package struct Reconciler: Equatable, Sendable {
             entries[name]!.isBusy = false
             entries[name]!.awaitsJob = false
             entries[name]!.isReturning = false
+            entries[name]!.oldProcess = nil
             entries[name]!.resume()
         }
         for name in dependents.watched { updateDependents(of: name, states[name] ?? .none) }
@@ -514,6 +542,9 @@ package struct Reconciler: Equatable, Sendable {
         for name in names where entries[name]!.isUnread { answered(name, reason, at: now) }
         reloaded()
     }
+
+    /// The unit's secrets and image are ready, and its job is sent to systemd.
+    package mutating func requested(_ name: String) { entries[name]?.oldProcess = nil }
 
     /// systemd has accepted a job or rejected a start, or the unit's files could not be written.
     package mutating func answered(_ name: String, _ trouble: String?, at now: Instant) {
@@ -765,6 +796,7 @@ package struct Reconciler: Equatable, Sendable {
         guard mayRun(name, &entry, &actions), entry.isToBeStarted, hasJobSlot(for: name) else {
             return
         }
+        if entry.keepOldProcess() { return take(name, &entry, false, &actions) }
         if entry.isStartedBySystemd, entry.desired?.isStarted == false {
             entry.isStartedBySystemd = false
             entry.desired?.isStarted = true

@@ -14,12 +14,14 @@ package struct HostPorts: Equatable, Sendable {
     private var containerPorts: [String: UInt16] = [:]
     private let address: UnitAddress?
 
-    /// A unit gets the same ports each time, unless `isTaken` by another. Nil if all are.
+    /// A unit gets the same ports each time, unless `isTaken` by another. Nil if all are. It keeps its
+    /// `current` ones, on which its process may still listen.
     ///
     /// With an `address`, the unit needs no host port of its own number. It still gets a free one, for
     /// machines that are not on the container network yet or any more.
     package init?(
-        _ file: UnitFile, of name: UnitName, address: UnitAddress? = nil, isTaken: (UInt16) -> Bool
+        _ file: UnitFile, of name: UnitName, address: UnitAddress? = nil,
+        current: [String: UInt16] = [:], isTaken: (UInt16) -> Bool
     ) {
         self.address = address
         let quadlet = Quadlet(file, of: name)
@@ -37,10 +39,12 @@ package struct HostPorts: Equatable, Sendable {
         for section in sections.prefix(Limits.list) where ports[section] == nil {
             let start = Int(Hash64.of(Array("\(name) \(section)".utf8)) % UInt64(count))
             let used = allocated
-            let free = (0..<count).lazy
+            let isUsable = { (port: UInt16) in !used.contains(port) && HostPorts.range ~= port }
+            let kept = current[section].flatMap { isUsable($0) && !isTaken($0) ? $0 : nil }
+            let first = (0..<count).lazy
                 .map { HostPorts.range.lowerBound + UInt16((start + $0) % count) }
-                .first { !used.contains($0) && !isTaken($0) }
-            guard let free else { return nil }
+                .first { isUsable($0) && !isTaken($0) }
+            guard let free = kept ?? first else { return nil }
             ports[section] = free
             allocated.append(free)
         }

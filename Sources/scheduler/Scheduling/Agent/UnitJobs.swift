@@ -64,6 +64,7 @@ extension Agent {
         jobs.count += 1
         let job = SystemdJob(kind: kind, unit: unit, number: jobs.count)
         jobs.last[unit] = job
+        reconciler.requested(unit)
         effects.log(.info, "\(kind.rawValue) '\(unit)'")
         effects.append(.bus(.enqueue(job)))
     }

@@ -37,11 +37,15 @@ struct ContainerFiles {
     /// Writes the drop-in, and passes the text for systemd to `write`.
     func install(_ name: String, _ text: String, write: (String) throws -> Void) throws {
         let (unit, file) = (try UnitName(name), UnitFile(text))
+        let current = currentPorts(of: name)
         try releasePorts(of: name)
         let isTaken = { (port: UInt16) in FileStamp(of: "\(ports)/\(port)") != nil }
         let (spec, address) = (UnitSpec(file, of: unit), try addresses.assign(to: unit, file))
         try addresses.open(spec.publicPorts, of: name)
-        guard let hostPorts = HostPorts(file, of: unit, address: address, isTaken: isTaken) else {
+        guard
+            let hostPorts = HostPorts(
+                file, of: unit, address: address, current: current, isTaken: isTaken)
+        else {
             throw QuadletGenerator.Failure(description: "all automatic ports are in use")
         }
         var settings = hostPorts.settings
@@ -70,10 +74,9 @@ struct ContainerFiles {
         guard let text = source(of: name), let quadlet = Quadlet(UnitFile(text), of: unit),
             UnitInstaller.text(at: path)?.hasPrefix(QuadletWords.header) == false
         else { return false }
-        var hostPorts: [String: UInt16] = [:]
-        for setting in portSettings(of: name) { hostPorts[setting.section] = UInt16(setting.value) }
         let source = quadlet.source(
-            hostPorts: hostPorts, address: addresses.current(of: name), sources: sources)
+            hostPorts: currentPorts(of: name), address: addresses.current(of: name),
+            sources: sources)
         try SmallFile.replace(path, Array(try generator.service(from: source, for: unit).utf8))
         return true
     }
@@ -92,15 +95,17 @@ struct ContainerFiles {
         try SmallFile.replace(path, Array(settings.utf8))
     }
 
-    /// The `Port=` lines of the unit's drop-in.
-    private func portSettings(of name: String) -> [UnitFile.Setting] {
+    /// By section, the `Port=` lines of the unit's drop-in.
+    private func currentPorts(of name: String) -> [String: UInt16] {
         let text = UnitInstaller.text(at: ContainerFiles.dropIn(of: name, in: units))
-        return UnitFile(text ?? "").settings.filter { $0.key == "Port" }
+        return UnitFile(text ?? "").settings.filter { $0.key == "Port" }.reduce(into: [:]) {
+            $0[$1.section] = UInt16($1.value)
+        }
     }
 
     private func releasePorts(of name: String) throws(SmallFile.Fault) {
-        for setting in portSettings(of: name) {
-            let path = "\(ports)/\(setting.value)"
+        for port in currentPorts(of: name).values {
+            let path = "\(ports)/\(port)"
             if UnitInstaller.text(at: path) == name { try SmallFile.remove(path) }
         }
     }
