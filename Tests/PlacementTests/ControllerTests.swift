@@ -228,6 +228,22 @@ struct ControllerHarness {
         #expect(town.rollouts["w@.service"]?.phase == .stopped && town.versions == "v2 v1")
     }
 
+    @Test(arguments: [true, false])
+    func aRollbackThatHasStoppedEndsWhenItsInstancesRecover(changesLeader: Bool) throws {
+        let options = "Count=1\nSticky=yes"
+        var town = try town(options)
+        for version in ["bad", "v1"] {
+            town.bad = version
+            try town.want("w@.service", version, options)
+            try town.settle()
+            #expect(town.rollouts["w@.service"]?.phase == .stopped)
+        }
+        if changesLeader { try town.changeLeader() }
+        try town.report("w@1", .up)
+        try town.settle()
+        #expect(town.rollouts["w@.service"]?.phase == .done)
+    }
+
     @Test func aBadTextStopsAtTheFirst() throws {
         var town = try town("Count=3")
         try town.want("w@.service", "bad", "Count=3")

@@ -233,6 +233,7 @@ extension Controller {
     mutating func advance(_ id: String, at now: Instant, _ decisions: inout [Decision]) {
         guard var active = rollouts[id] else { return }
         active.rollout.see(at: now) { [active] in instanceState($0, active) }
+        if hasRecovered(active) { active.rollout.finish() }
         let absent = placement.countDisruptions(
             of: active.name, besides: active.rollout.watched, at: now)
         let ready = active.rollout.step(at: now, absent: absent)
@@ -246,6 +247,19 @@ extension Controller {
             endRollout(id)
             place(active.name, Controller.desiredState(active.unitSpec, active.edition, .running))
         }
+    }
+
+    /// A return to the last good file has nothing to be reverted to. If it has stopped, it ends once all
+    /// instances are healthy.
+    private func hasRecovered(_ active: ActiveRollout) -> Bool {
+        guard case .stopped = active.rollout.phase, active.rollout.hasReachedAll,
+            active.before == active.edition.text
+        else { return false }
+        let labels =
+            active.unitSpec.isGlobal
+            ? placement.statuses(of: active.name).map(\.machine)
+            : members(of: active.name, active.unitSpec.count).map(\.description)
+        return !labels.isEmpty && labels.allSatisfy { instanceState($0, active) == .good }
     }
 
     private func instanceState(_ label: String, _ active: ActiveRollout) -> Rollout.InstanceState {
@@ -318,7 +332,10 @@ extension Controller {
         let old = rolloutStatuses[id]
         // The way back is told of as what it is.
         if active.rollout.isWayBack { return }
-        let isNews = old != note && (active.before != active.edition.text || note.phase == .stopped)
+        let isRecovery = note.phase == .done && old?.phase == .stopped && old?.hash == note.hash
+        let isNews =
+            old != note
+            && (active.before != active.edition.text || note.phase == .stopped || isRecovery)
         guard isNews else { return }
         if note.phase == .stopped, active.rollout.policy.reverts, !active.before.isEmpty,
             active.before != active.edition.text

@@ -79,6 +79,9 @@ package struct Rollout: Equatable, Sendable {
     /// A leader before this one had stopped it.
     package mutating func stop(_ why: String) { phase = .stopped(why) }
 
+    /// Ends one that has stopped.
+    mutating func finish() { (phase, open) = (.done, []) }
+
     /// Who runs as before no more, because it is not there any more.
     package mutating func drop(_ name: String) { staying.remove(name) }
 
