@@ -57,7 +57,7 @@ private let job = "[X-Martlet]\nJob=yes"
         #expect(cluster.order.contains("gone shop:cache.service"))
     }
 
-    @Test(arguments: [("crash", "", 4), ("hang", "", 301), ("crash 7", job, 8)])
+    @Test(arguments: [("crash", "", 4), ("missing", "", 4), ("hang", "", 301), ("crash 7", job, 8)])
     func aFirstDeploymentThatFailsLeavesNothing(_ behaviour: String, _ more: String, _ end: Int)
         throws
     {

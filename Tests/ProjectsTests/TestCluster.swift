@@ -11,7 +11,7 @@ import Wire
 /// A store, the project controller, and one machine on which a unit behaves as its `Exec=` says.
 ///
 /// `Exec=ok N` is healthy after N seconds, `crash` exits again and again, and `hang` never passes
-/// its check. A job ends after N seconds. A unit takes two seconds to stop.
+/// its check. `missing` has no image. A job ends after N seconds. A unit takes two seconds to stop.
 struct TestCluster {
     private(set) var view = ClusterView()
     private(set) var second: UInt64 = 0
@@ -157,6 +157,7 @@ struct TestCluster {
             (report.active, report.sub) = ("activating", "auto-restart")
             report.failure = "exited with status 1"
         }
+        if words[0] == "missing" { (report.health, report.trouble) = (.unwell, "cannot pull") }
         put(SystemKeys.report(of: unit, by: "m1"), report.encoded)
         guard isJob, isDue else { return }
         let record = JobRecord(

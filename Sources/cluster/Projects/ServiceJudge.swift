@@ -157,6 +157,9 @@ struct ServiceJudge {
                 ? ServiceStatus(state: .healthy) : status(.started, "is not registered yet")
         case .crashLoop where report.passesChecks: return status(.started, "is recovering", detail)
         case .crashLoop, .failed: return status(.failing, "keeps failing", detail)
+        // The previous container still runs if the new one's image cannot be pulled.
+        case .unhealthy where !report.trouble.isEmpty:
+            return status(.failing, "keeps failing", detail)
         case .unchecked, .unhealthy: return status(.started, "is not healthy", detail)
         case .pulling, .starting, .stopped, .unknown: return status(.starting, "is starting")
         }

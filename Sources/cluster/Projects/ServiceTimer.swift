@@ -96,8 +96,8 @@ struct ServiceTimer {
         }
         if let checkLimit, let unready, now.since(unready.since) >= checkLimit {
             return
-                "its healthcheck has not passed in \(checkLimit.words) (raise 'start_period' if it "
-                + "needs longer); \(status.detail)"
+                "not healthy after \(checkLimit.words), which is what 'start_period' and 'retries' "
+                + "allow; \(status.detail)"
         }
         let deadline = limit ?? policy.deadline
         guard now.since(lastProgress) >= deadline else { return nil }
