@@ -207,6 +207,18 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.err.contains("'pinned.service' cannot move: MachineID= pins it to 'm1'"))
     }
 
+    @Test func aMachineIsNotDrainedWhileAUnitStops() {
+        store("a.service", service)
+        place("a.service", on: "m1", UnitReport(active: "deactivating"))
+        stage.store.set(
+            key(SystemKeys.assignments, "m1/a.service"), Assignment(target: .gone).encoded)
+        #expect(stage.run("machine drain m1 --no-block") == 0)
+        #expect(stage.run("machine list") == 0 && stage.out.contains("draining"))
+        stage.store.set(
+            SystemKeys.report(of: "a.service", by: "m1"), UnitReport(active: "inactive").encoded)
+        #expect(stage.run("machine list") == 0 && stage.out.contains("drained"))
+    }
+
     @Test func penaltiesAreExplained() {
         for name in ["a.service", "b.service"] {
             store(name, service)

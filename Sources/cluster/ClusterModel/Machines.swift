@@ -13,10 +13,15 @@ extension ClusterView {
         locations.keys.filter { currentLocations($0).contains { $0.machine == machine } }.sorted()
     }
 
-    /// The units that a drain must move: all on the machine except global ones.
+    /// The units that a drain must move: all on the machine except global ones, until they have stopped.
     package func toMove(from machine: String) -> [String] {
         var specs = SpecCache(self)
-        return units(on: machine).filter { specs[$0]?.spec.isGlobal == false }
+        let stopping = locations.filter { _, places in
+            places.contains { $0.machine == machine && $0.report?.active == "deactivating" }
+        }
+        return Set(units(on: machine)).union(stopping.keys).sorted().filter {
+            specs[$0]?.spec.isGlobal == false
+        }
     }
 }
 
