@@ -252,6 +252,15 @@ extension SampleCluster {
                 && problem.command == "martlet unit status web@1.service")
     }
 
+    @Test mutating func aStoppedRollbackGetsNoAdviceToRevert() throws {
+        let desired = try #require(cluster.view.desiredStates["web@.service"])
+        for (before, verb) in [("[Service]", "revert"), (desired.text, "journal")] {
+            cluster.view.rollingUpdates["web@.service"] = RolloutRecord(
+                before: before, hash: desired.hash, phase: .stopped)
+            #expect(cluster.problems.map(\.command) == ["martlet unit \(verb) web@.service"])
+        }
+    }
+
     @Test mutating func aUnitThatStartsIsATransition() {
         let since = cluster.ago(2)
         cluster.run(web, on: "m1") { ($0.health, $0.since) = (.unproven, since) }

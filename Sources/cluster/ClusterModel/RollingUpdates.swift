@@ -4,6 +4,11 @@ package import Wire
 
 /// The leader's records of rolling updates.
 extension ClusterView {
+    /// False if the unit's update is itself the return to the last good file.
+    package func canRevert(_ unit: String) -> Bool {
+        rollingUpdates[unit]?.before != desiredStates[unit]?.text
+    }
+
     package enum RolloutState: Equatable {
         /// There is no record of this update, or not yet.
         case unknown
@@ -49,7 +54,9 @@ extension ClusterView {
         case .stopped:
             return .failed(
                 "the update of '\(name)' has stopped: \(record.reason). See 'martlet unit "
-                    + "journal \(name)', and roll back with 'martlet unit revert \(name)'")
+                    + "journal \(name)'"
+                    + (canRevert(name.description)
+                        ? ", and roll back with 'martlet unit revert \(name)'" : ""))
         }
     }
 }

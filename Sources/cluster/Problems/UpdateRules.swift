@@ -15,7 +15,7 @@ extension ClusterView {
         let problem = Problem(
             "update/\(unit)", .updateStopped, .error, .init(.unit, unit),
             "has a rolling update that stopped: \(record.reason)",
-            run: "martlet unit revert \(unit.shellWord)")
+            run: "martlet unit \(canRevert(unit) ? "revert" : "journal") \(unit.shellWord)")
         return Finding(problem, since: record.since)
     }
 
