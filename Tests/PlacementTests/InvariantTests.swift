@@ -67,6 +67,7 @@ private struct RandomCluster {
         case 6 where houses[house].isHere:
             houses[house].machine.isDraining = generator.below(3) == 0
             houses[house].machine.isCordoned = generator.below(3) == 0
+            houses[house].machine.hasFullDisk.toggle()
             placement.set(machine: "m\(house)", houses[house].machine, at: now)
         default: break
         }
