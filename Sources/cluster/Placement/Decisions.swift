@@ -139,7 +139,7 @@ extension Placement {
             return explain(job, nil, &decisions)
         }
         var place = jobs[job].assignments.isEmpty ? nil : staying(job)
-        if let host = place, leavesFullDisk(job, on: host) { place = nil }
+        if let host = place, FullDisk.displaces(job, from: host, in: &self) { place = nil }
         if place == nil {
             if jobs[job].hasExtras { recordFoundCopies(of: job, &decisions) }
             if let reason = lostMachineDelay(job, at: now) {

@@ -36,17 +36,6 @@ extension Placement {
         return bans
     }
 
-    /// The next version of a template's instance could not be pulled on a full disk, so it starts on another
-    /// machine if one suits. None does for an instance with data.
-    mutating func leavesFullDisk(_ job: Int, on host: Int) -> Bool {
-        guard machines.capacities[host].hasFullDisk, jobs[job].name.template != nil,
-            jobs[job].target == .running, jobs[job].assignments.count == 1,
-            let assigned = jobs[job].assignments[on: host]?.assigned,
-            assigned.revision != jobs[job].revision, anchor(of: job, on: host) == nil
-        else { return false }
-        return choose(job).map { !machines.capacities[$0].hasFullDisk } ?? false
-    }
-
     /// One failing unit is probably faulty itself; only further ones count against the machine.
     mutating func countFailing(_ job: Int, on host: Int, _ sign: Int) {
         let name = (jobs[job].name.template ?? jobs[job].name).description
