@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <link.h>
+#include <sys/vfs.h>
 #include <malloc.h>
 #include <sched.h>
 #include <stdatomic.h>
@@ -248,4 +249,11 @@ int martlet_map(int descriptor, size_t count, const void **start) {
 void martlet_pass_cache(int descriptor, bool passes) {
     int flags = fcntl(descriptor, F_GETFL);
     if (flags >= 0) fcntl(descriptor, F_SETFL, passes ? flags | O_DIRECT : flags & ~O_DIRECT);
+}
+
+int martlet_sync_file_system(int descriptor) { return syncfs(descriptor) == 0 ? 0 : -errno; }
+
+int64_t martlet_file_system_type(int descriptor) {
+    struct statfs facts;
+    return fstatfs(descriptor, &facts) == 0 ? (int64_t)facts.f_type : -errno;
 }

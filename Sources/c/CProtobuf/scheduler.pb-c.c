@@ -1505,7 +1505,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[15] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[16] =
 {
   {
     "id",
@@ -1687,10 +1687,23 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "copies_volumes",
+    21,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, copies_volumes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
   1,   /* field[1] = boot */
+  15,   /* field[15] = copies_volumes */
   4,   /* field[4] = cpu */
   12,   /* field[12] = has_network */
   10,   /* field[10] = health */
@@ -1710,7 +1723,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 1, 0 },
   { 17, 13 },
   { 20, 14 },
-  { 0, 15 }
+  { 0, 16 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1720,7 +1733,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  15,
+  16,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   3,  martlet__scheduler__machine_record__number_ranges,
@@ -1996,7 +2009,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor 
   (ProtobufCMessageInit) martlet__scheduler__machine_health__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[9] =
 {
   {
     "name",
@@ -2082,20 +2095,46 @@ static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "moving_to",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, moving_to),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "resumes",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, resumes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__volume_record__field_indices_by_name[] = {
   6,   /* field[6] = abandoned */
   1,   /* field[1] = kind */
   4,   /* field[4] = machine */
   5,   /* field[5] = machine_id */
+  7,   /* field[7] = moving_to */
   0,   /* field[0] = name */
   2,   /* field[2] = namespace */
+  8,   /* field[8] = resumes */
   3,   /* field[3] = unit */
 };
 static const ProtobufCIntRange martlet__scheduler__volume_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor =
 {
@@ -2105,7 +2144,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor =
   "Martlet__Scheduler__VolumeRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__VolumeRecord),
-  7,
+  9,
   martlet__scheduler__volume_record__field_descriptors,
   martlet__scheduler__volume_record__field_indices_by_name,
   1,  martlet__scheduler__volume_record__number_ranges,
@@ -2240,7 +2279,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descripto
   (ProtobufCMessageInit) martlet__scheduler__volume_inventory__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_mark__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_mark__field_descriptors[5] =
 {
   {
     "labels",
@@ -2290,17 +2329,30 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_mark__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "moves_volumes",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineMark, moves_volumes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_mark__field_indices_by_name[] = {
   1,   /* field[1] = cordoned */
   3,   /* field[3] = deadline */
   2,   /* field[2] = draining */
   0,   /* field[0] = labels */
+  4,   /* field[4] = moves_volumes */
 };
 static const ProtobufCIntRange martlet__scheduler__machine_mark__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
 {
@@ -2310,7 +2362,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
   "Martlet__Scheduler__MachineMark",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineMark),
-  4,
+  5,
   martlet__scheduler__machine_mark__field_descriptors,
   martlet__scheduler__machine_mark__field_indices_by_name,
   1,  martlet__scheduler__machine_mark__number_ranges,

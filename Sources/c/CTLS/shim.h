@@ -3,6 +3,7 @@
 #define CTLS_SHIM_H
 
 #include <openssl/bio.h>
+#include <openssl/cms.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -31,6 +32,27 @@ static inline long ctls_set_groups(SSL_CTX *context, const char *groups) {
 
 static inline long ctls_set_server_name(SSL *session, const char *name) {
     return SSL_set_tlsext_host_name(session, name);
+}
+
+// Encrypts `in` as CMS authenticated data (RFC 5083), for a key of 32 bytes. Returns 1 on success.
+static inline int ctls_cms_encrypt(BIO *in, BIO *out, const unsigned char *key) {
+    CMS_ContentInfo *cms = CMS_encrypt(NULL, NULL, EVP_aes_256_gcm(), CMS_BINARY | CMS_PARTIAL);
+    int ok = cms
+        && CMS_add0_recipient_key(cms, NID_undef, OPENSSL_memdup(key, 32), 32,
+                                  OPENSSL_memdup("1", 1), 1, NULL, NULL, NULL)
+        && CMS_final(cms, in, NULL, CMS_BINARY) && i2d_CMS_bio(out, cms);
+    CMS_ContentInfo_free(cms);
+    return ok;
+}
+
+static inline int ctls_cms_decrypt(BIO *in, BIO *out, const unsigned char *key) {
+    CMS_ContentInfo *cms = d2i_CMS_bio(in, NULL);
+    int ok = cms && OBJ_obj2nid(CMS_get0_type(cms)) == NID_id_smime_ct_authEnvelopedData
+        && CMS_decrypt_set1_key(cms, (unsigned char *)key, 32, NULL, 0)
+        && CMS_decrypt(cms, NULL, NULL, NULL, out, CMS_BINARY);
+    CMS_ContentInfo_free(cms);
+    ERR_clear_error();
+    return ok;
 }
 
 static inline void ctls_retry_read(BIO *bio) { BIO_set_retry_read(bio); }

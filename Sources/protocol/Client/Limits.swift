@@ -53,5 +53,5 @@ package enum Limits {
     /// Seconds for which a worker's request for a single call stays in the store.
     static let requestLife: Int64 = 20
     /// Bytes of what is typed that are under way to a command on a machine.
-    static let typed = 128 * 1024
+    static let typed = 2 * 1024 * 1024
 }

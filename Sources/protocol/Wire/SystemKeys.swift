@@ -21,6 +21,11 @@ package enum SystemKeys {
     package static let volumes = key("volumes/")
     package static let rollouts = key("rollouts/")
     package static let jobs = key("jobs/")
+    /// See proto/volume.proto.
+    package static let volumeRevision = key("volumes/+revision")
+    package static let transfers = key("transfers/")
+    package static let volumeTasks = key("transfers/tasks/")
+    package static let volumeReports = key("transfers/reports/")
     /// See proto/project.proto.
     package static let projects = key("projects/")
     /// See proto/health.proto.

@@ -52,6 +52,10 @@ int64_t martlet_connections(uint16_t port, int *is_heard);
 /// Writes what is dirty of a range of a file to the disk, and waits for it. Nothing is durable by that alone.
 int martlet_write_out(int descriptor, int64_t offset, int64_t count);
 
+/// Writes all of a file system to its disk; syncfs(2).
+int martlet_sync_file_system(int descriptor);
+/// The magic number of a file system; statfs(2).
+int64_t martlet_file_system_type(int descriptor);
 /// Sets or clears O_DIRECT, where the file system knows it.
 void martlet_pass_cache(int descriptor, bool passes);
 

@@ -363,10 +363,14 @@ struct  Martlet__Scheduler__MachineRecord
    * Its scheduler deploys projects when it leads (project.proto), and runs their units.
    */
   protobuf_c_boolean runs_projects;
+  /*
+   * Its scheduler copies volumes, and runs their operations when it leads (volume.proto).
+   */
+  protobuf_c_boolean copies_volumes;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0 }
 
 
 /*
@@ -472,10 +476,18 @@ struct  Martlet__Scheduler__VolumeRecord
    * An operator has given up this copy. The unit starts on another machine, without it.
    */
   protobuf_c_boolean abandoned;
+  /*
+   * The unit is held, and runs nowhere, while this machine's copy becomes the current one.
+   */
+  char *moving_to;
+  /*
+   * The hold has ended. The unit's next assignment may be to a cordoned machine.
+   */
+  protobuf_c_boolean resumes;
 };
 #define MARTLET__SCHEDULER__VOLUME_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_record__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 /*
@@ -533,10 +545,14 @@ struct  Martlet__Scheduler__MachineMark
    * until they can be placed elsewhere.
    */
   uint64_t deadline;
+  /*
+   * While it is draining, its volumes and standby copies are moved too.
+   */
+  protobuf_c_boolean moves_volumes;
 };
 #define MARTLET__SCHEDULER__MACHINE_MARK__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_mark__descriptor) \
-    , 0,NULL, 0, 0, 0 }
+    , 0,NULL, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduler__Assignment

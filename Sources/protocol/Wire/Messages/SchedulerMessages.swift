@@ -630,6 +630,8 @@ package struct MachineRecord: WireMessage {
     package var keepsImages: Bool
     /// Its scheduler deploys projects when it leads (project.proto), and runs their units.
     package var runsProjects: Bool
+    /// Its scheduler copies volumes, and runs their operations when it leads (volume.proto).
+    package var copiesVolumes: Bool
 
     package init() { self.init(id: "") }
 
@@ -648,7 +650,8 @@ package struct MachineRecord: WireMessage {
         runsRollouts: Bool = false,
         hasNetwork: Bool = false,
         keepsImages: Bool = false,
-        runsProjects: Bool = false
+        runsProjects: Bool = false,
+        copiesVolumes: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -665,6 +668,7 @@ package struct MachineRecord: WireMessage {
         self.hasNetwork = hasNetwork
         self.keepsImages = keepsImages
         self.runsProjects = runsProjects
+        self.copiesVolumes = copiesVolumes
     }
 }
 
@@ -701,6 +705,7 @@ extension MachineRecord: @unsafe Packed {
         hasNetwork = unsafe raw.has_network != 0
         keepsImages = unsafe raw.keeps_images != 0
         runsProjects = unsafe raw.runs_projects != 0
+        copiesVolumes = unsafe raw.copies_volumes != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
@@ -720,6 +725,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.has_network = hasNetwork ? 1 : 0
         unsafe raw.keeps_images = keepsImages ? 1 : 0
         unsafe raw.runs_projects = runsProjects ? 1 : 0
+        unsafe raw.copies_volumes = copiesVolumes ? 1 : 0
     }
 }
 
@@ -933,6 +939,10 @@ package struct VolumeRecord: WireMessage {
     package var machineID: String
     /// An operator has given up this copy. The unit starts on another machine, without it.
     package var abandoned: Bool
+    /// The unit is held, and runs nowhere, while this machine's copy becomes the current one.
+    package var movingTo: String
+    /// The hold has ended. The unit's next assignment may be to a cordoned machine.
+    package var resumes: Bool
 
     package init() { self.init(name: "") }
 
@@ -943,7 +953,9 @@ package struct VolumeRecord: WireMessage {
         unit: String = "",
         machine: String = "",
         machineID: String = "",
-        abandoned: Bool = false
+        abandoned: Bool = false,
+        movingTo: String = "",
+        resumes: Bool = false
     ) {
         self.name = name
         self.kind = kind
@@ -952,6 +964,8 @@ package struct VolumeRecord: WireMessage {
         self.machine = machine
         self.machineID = machineID
         self.abandoned = abandoned
+        self.movingTo = movingTo
+        self.resumes = resumes
     }
 }
 
@@ -980,6 +994,8 @@ extension VolumeRecord: @unsafe Packed {
         machine = unsafe String(unpacking: raw.machine)
         machineID = unsafe String(unpacking: raw.machine_id)
         abandoned = unsafe raw.abandoned != 0
+        movingTo = unsafe String(unpacking: raw.moving_to)
+        resumes = unsafe raw.resumes != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__VolumeRecord, _ arena: Arena) {
@@ -990,6 +1006,8 @@ extension VolumeRecord: @unsafe Packed {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.machine_id = arena.copy(machineID)
         unsafe raw.abandoned = abandoned ? 1 : 0
+        unsafe raw.moving_to = arena.copy(movingTo)
+        unsafe raw.resumes = resumes ? 1 : 0
     }
 }
 
@@ -1100,6 +1118,8 @@ package struct MachineMark: WireMessage {
     /// When the remaining units are stopped, in nanoseconds since 1970. With 0 they keep running
     /// until they can be placed elsewhere.
     package var deadline: UInt64
+    /// While it is draining, its volumes and standby copies are moved too.
+    package var movesVolumes: Bool
 
     package init() { self.init(labels: []) }
 
@@ -1107,12 +1127,14 @@ package struct MachineMark: WireMessage {
         labels: [MachineLabel] = [],
         cordoned: Bool = false,
         draining: Bool = false,
-        deadline: UInt64 = 0
+        deadline: UInt64 = 0,
+        movesVolumes: Bool = false
     ) {
         self.labels = labels
         self.cordoned = cordoned
         self.draining = draining
         self.deadline = deadline
+        self.movesVolumes = movesVolumes
     }
 }
 
@@ -1138,6 +1160,7 @@ extension MachineMark: @unsafe Packed {
         cordoned = unsafe raw.cordoned != 0
         draining = unsafe raw.draining != 0
         deadline = unsafe raw.deadline
+        movesVolumes = unsafe raw.moves_volumes != 0
     }
 
     func pack(into raw: inout Martlet__Scheduler__MachineMark, _ arena: Arena) {
@@ -1146,6 +1169,7 @@ extension MachineMark: @unsafe Packed {
         unsafe raw.cordoned = cordoned ? 1 : 0
         unsafe raw.draining = draining ? 1 : 0
         unsafe raw.deadline = deadline
+        unsafe raw.moves_volumes = movesVolumes ? 1 : 0
     }
 }
 

@@ -1,0 +1,951 @@
+// Made by proto/generate from proto/volume.proto. Do not edit.
+
+package import Base
+internal import CProtobuf
+
+public enum VolumeOperationKind: RawRepresentable, Hashable, Sendable {
+    case move
+    /// Makes a standby copy.
+    case replicate
+    /// Makes a VolumeCopy the current one.
+    case promote
+    /// The same for archives that the client has unpacked on the target.
+    case restore
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .move
+        case 1: self = .replicate
+        case 2: self = .promote
+        case 3: self = .restore
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .move: 0
+        case .replicate: 1
+        case .promote: 2
+        case .restore: 3
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+public enum VolumePhase: RawRepresentable, Hashable, Sendable {
+    case requested
+    /// The target gets its directories and the units' images ready.
+    case preparing
+    /// The units run.
+    case copying
+    /// In these three the units are held.
+    case stopping
+    case finishing
+    case installing
+    /// The target has the current copy, and the units are not healthy yet.
+    case starting
+    case done
+    case failed
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .requested
+        case 1: self = .preparing
+        case 2: self = .copying
+        case 3: self = .stopping
+        case 4: self = .finishing
+        case 5: self = .installing
+        case 6: self = .starting
+        case 7: self = .done
+        case 8: self = .failed
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .requested: 0
+        case .preparing: 1
+        case .copying: 2
+        case .stopping: 3
+        case .finishing: 4
+        case .installing: 5
+        case .starting: 6
+        case .done: 7
+        case .failed: 8
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+public enum VolumeRole: RawRepresentable, Hashable, Sendable {
+    /// It is kept until an operator deletes it.
+    case diverged
+    case standby
+    /// What a move has left behind, until the units are healthy.
+    case previous
+    case discarded
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .diverged
+        case 1: self = .standby
+        case 2: self = .previous
+        case 3: self = .discarded
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .diverged: 0
+        case .standby: 1
+        case .previous: 2
+        case .discarded: 3
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+public enum VolumeCopyPlace: RawRepresentable, Hashable, Sendable {
+    case aside
+    /// Its machine has yet to take it from where a unit would find it.
+    case inPlace
+    /// The same, if the INSTALL of a failed operation has put it there.
+    case maybeInstalled
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .aside
+        case 1: self = .inPlace
+        case 2: self = .maybeInstalled
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .aside: 0
+        case .inPlace: 1
+        case .maybeInstalled: 2
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+public enum VolumeAction: RawRepresentable, Hashable, Sendable {
+    /// Accept passes for as long as the task exists.
+    case receive
+    /// Send while the units run.
+    case send
+    /// Send, the last pass with the units frozen, and have the target seal the copy.
+    case sendFrozen
+    /// The same after the units have left this machine.
+    case sendStopped
+    /// Put the copy in the volumes' place, and set aside what is there.
+    case install
+    /// Undo that.
+    case uninstall
+    /// Set the volumes aside as the copy.
+    case retire
+    case discard
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .receive
+        case 1: self = .send
+        case 2: self = .sendFrozen
+        case 3: self = .sendStopped
+        case 4: self = .install
+        case 5: self = .uninstall
+        case 6: self = .retire
+        case 7: self = .discard
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .receive: 0
+        case .send: 1
+        case .sendFrozen: 2
+        case .sendStopped: 3
+        case .install: 4
+        case .uninstall: 5
+        case .retire: 6
+        case .discard: 7
+        case .unrecognized(let number): number
+        }
+    }
+}
+
+package struct VolumeName: WireMessage {
+    package var name: String
+    /// Otherwise it is a podman volume.
+    package var isStateDirectory: Bool
+
+    package init() { self.init(name: "") }
+
+    package init(name: String = "", isStateDirectory: Bool = false) {
+        self.name = name
+        self.isStateDirectory = isStateDirectory
+    }
+}
+
+extension VolumeName {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeName: @unsafe Packed {
+    static var name: StaticString { "VolumeName" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeName>) {
+        unsafe martlet__volume__volume_name__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeName) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        isStateDirectory = unsafe raw.is_state_directory != 0
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeName, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.is_state_directory = isStateDirectory ? 1 : 0
+    }
+}
+
+/// Volumes that can only move together, and the units that have records of them. Both are sorted.
+package struct VolumeSet: WireMessage {
+    package var namespace: String
+    package var volumes: [VolumeName]
+    package var units: [String]
+
+    package init() { self.init(namespace: "") }
+
+    package init(namespace: String = "", volumes: [VolumeName] = [], units: [String] = []) {
+        self.namespace = namespace
+        self.volumes = volumes
+        self.units = units
+    }
+}
+
+extension VolumeSet {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeSet: @unsafe Packed {
+    static var name: StaticString { "VolumeSet" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeSet>) {
+        unsafe martlet__volume__volume_set__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeSet) {
+        self.init()
+        namespace = unsafe String(unpacking: raw.namespace_)
+        volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
+        units = unsafe Array(unpacking: raw.units, raw.n_units)
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeSet, _ arena: Arena) {
+        unsafe raw.namespace_ = arena.copy(namespace)
+        unsafe raw.n_volumes = volumes.count
+        unsafe raw.volumes = arena.copy(volumes)
+        unsafe raw.n_units = units.count
+        unsafe raw.units = arena.copy(units)
+    }
+}
+
+package struct VolumeProgress: WireMessage {
+    package var totalBytes: UInt64
+    /// Of files that this pass has compared or sent.
+    package var doneBytes: UInt64
+    /// In both directions, of all passes.
+    package var networkBytes: UInt64
+    /// When the units were frozen, in nanoseconds since 1970, and for how long.
+    package var frozenAt: UInt64
+    package var pauseMs: UInt32
+
+    package init() { self.init(totalBytes: 0) }
+
+    package init(
+        totalBytes: UInt64 = 0,
+        doneBytes: UInt64 = 0,
+        networkBytes: UInt64 = 0,
+        frozenAt: UInt64 = 0,
+        pauseMs: UInt32 = 0
+    ) {
+        self.totalBytes = totalBytes
+        self.doneBytes = doneBytes
+        self.networkBytes = networkBytes
+        self.frozenAt = frozenAt
+        self.pauseMs = pauseMs
+    }
+}
+
+extension VolumeProgress {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeProgress: @unsafe Packed {
+    static var name: StaticString { "VolumeProgress" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeProgress>) {
+        unsafe martlet__volume__volume_progress__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeProgress) {
+        self.init()
+        totalBytes = unsafe raw.total_bytes
+        doneBytes = unsafe raw.done_bytes
+        networkBytes = unsafe raw.network_bytes
+        frozenAt = unsafe raw.frozen_at
+        pauseMs = unsafe raw.pause_ms
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeProgress, _ arena: Arena) {
+        unsafe raw.total_bytes = totalBytes
+        unsafe raw.done_bytes = doneBytes
+        unsafe raw.network_bytes = networkBytes
+        unsafe raw.frozen_at = frozenAt
+        unsafe raw.pause_ms = pauseMs
+    }
+}
+
+package struct VolumeOperation: WireMessage {
+    /// It also names the copy that the source is left with. The next number names what the target
+    /// had.
+    package var id: UInt64
+    package var kind: VolumeOperationKind
+    package var phase: VolumePhase
+    package var data: VolumeSet?
+    package var source: String
+    package var target: String
+    /// The ID of the copy on the target.
+    package var copy: UInt64
+    /// It counts the changes of phase.
+    package var step: UInt32
+    package var failures: UInt32
+    /// Why it waits, or why the last attempt failed; human-readable.
+    package var reason: String
+    /// When the phase began, in nanoseconds since 1970.
+    package var since: UInt64
+    /// Bytes a second while the units run; 0 for no limit.
+    package var rate: UInt64
+    package var cancel: Bool
+    package var progress: VolumeProgress?
+    /// The election token of the leader that saw the units stop.
+    package var term: Int64
+    /// The store's cluster ID. A restored store does not continue the operation.
+    package var cluster: UInt64
+    /// It is given up if the source returns.
+    package var needsLostSource: Bool
+    /// The leader has started it.
+    package var automatic: Bool
+    /// The machines' IDs.
+    package var sourceID: String
+    package var targetID: String
+
+    package init() { self.init(id: 0) }
+
+    package init(
+        id: UInt64 = 0,
+        kind: VolumeOperationKind = VolumeOperationKind(rawValue: 0),
+        phase: VolumePhase = VolumePhase(rawValue: 0),
+        data: VolumeSet? = nil,
+        source: String = "",
+        target: String = "",
+        copy: UInt64 = 0,
+        step: UInt32 = 0,
+        failures: UInt32 = 0,
+        reason: String = "",
+        since: UInt64 = 0,
+        rate: UInt64 = 0,
+        cancel: Bool = false,
+        progress: VolumeProgress? = nil,
+        term: Int64 = 0,
+        cluster: UInt64 = 0,
+        needsLostSource: Bool = false,
+        automatic: Bool = false,
+        sourceID: String = "",
+        targetID: String = ""
+    ) {
+        self.id = id
+        self.kind = kind
+        self.phase = phase
+        self.data = data
+        self.source = source
+        self.target = target
+        self.copy = copy
+        self.step = step
+        self.failures = failures
+        self.reason = reason
+        self.since = since
+        self.rate = rate
+        self.cancel = cancel
+        self.progress = progress
+        self.term = term
+        self.cluster = cluster
+        self.needsLostSource = needsLostSource
+        self.automatic = automatic
+        self.sourceID = sourceID
+        self.targetID = targetID
+    }
+}
+
+extension VolumeOperation {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeOperation: @unsafe Packed {
+    static var name: StaticString { "VolumeOperation" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeOperation>) {
+        unsafe martlet__volume__volume_operation__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeOperation) {
+        self.init()
+        id = unsafe raw.id
+        kind = unsafe VolumeOperationKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        phase = unsafe VolumePhase(rawValue: Int32(bitPattern: raw.phase.rawValue))
+        data = unsafe VolumeSet?(unpacking: raw.data)
+        source = unsafe String(unpacking: raw.source)
+        target = unsafe String(unpacking: raw.target)
+        copy = unsafe raw.copy
+        step = unsafe raw.step
+        failures = unsafe raw.failures
+        reason = unsafe String(unpacking: raw.reason)
+        since = unsafe raw.since
+        rate = unsafe raw.rate
+        cancel = unsafe raw.cancel != 0
+        progress = unsafe VolumeProgress?(unpacking: raw.progress)
+        term = unsafe raw.term
+        cluster = unsafe raw.cluster
+        needsLostSource = unsafe raw.needs_lost_source != 0
+        automatic = unsafe raw.automatic != 0
+        sourceID = unsafe String(unpacking: raw.source_id)
+        targetID = unsafe String(unpacking: raw.target_id)
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeOperation, _ arena: Arena) {
+        unsafe raw.id = id
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.source = arena.copy(source)
+        unsafe raw.target = arena.copy(target)
+        unsafe raw.copy = copy
+        unsafe raw.step = step
+        unsafe raw.failures = failures
+        unsafe raw.reason = arena.copy(reason)
+        unsafe raw.since = since
+        unsafe raw.rate = rate
+        unsafe raw.cancel = cancel ? 1 : 0
+        unsafe raw.progress = arena.copy(progress)
+        unsafe raw.term = term
+        unsafe raw.cluster = cluster
+        unsafe raw.needs_lost_source = needsLostSource ? 1 : 0
+        unsafe raw.automatic = automatic ? 1 : 0
+        unsafe raw.source_id = arena.copy(sourceID)
+        unsafe raw.target_id = arena.copy(targetID)
+    }
+}
+
+package struct VolumeCopy: WireMessage {
+    package var id: UInt64
+    package var role: VolumeRole
+    package var place: VolumeCopyPlace
+    package var data: VolumeSet?
+    package var machine: String
+    package var machineID: String
+    /// The machine of the current copy that this one follows.
+    package var source: String
+    /// It has the writes up to this time, in nanoseconds since 1970.
+    package var time: UInt64
+    package var progress: VolumeProgress?
+    /// RebootRecord.asked of the source's reboot for which a switch was tried.
+    package var reboot: UInt64
+    /// All units ran under Exclusive= when it was made.
+    package var fenced: Bool
+    /// Why it cannot be set aside or deleted; human-readable.
+    package var failure: String
+    package var cluster: UInt64
+
+    package init() { self.init(id: 0) }
+
+    package init(
+        id: UInt64 = 0,
+        role: VolumeRole = VolumeRole(rawValue: 0),
+        place: VolumeCopyPlace = VolumeCopyPlace(rawValue: 0),
+        data: VolumeSet? = nil,
+        machine: String = "",
+        machineID: String = "",
+        source: String = "",
+        time: UInt64 = 0,
+        progress: VolumeProgress? = nil,
+        reboot: UInt64 = 0,
+        fenced: Bool = false,
+        failure: String = "",
+        cluster: UInt64 = 0
+    ) {
+        self.id = id
+        self.role = role
+        self.place = place
+        self.data = data
+        self.machine = machine
+        self.machineID = machineID
+        self.source = source
+        self.time = time
+        self.progress = progress
+        self.reboot = reboot
+        self.fenced = fenced
+        self.failure = failure
+        self.cluster = cluster
+    }
+}
+
+extension VolumeCopy {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeCopy: @unsafe Packed {
+    static var name: StaticString { "VolumeCopy" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeCopy>) {
+        unsafe martlet__volume__volume_copy__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeCopy) {
+        self.init()
+        id = unsafe raw.id
+        role = unsafe VolumeRole(rawValue: Int32(bitPattern: raw.role.rawValue))
+        place = unsafe VolumeCopyPlace(rawValue: Int32(bitPattern: raw.place.rawValue))
+        data = unsafe VolumeSet?(unpacking: raw.data)
+        machine = unsafe String(unpacking: raw.machine)
+        machineID = unsafe String(unpacking: raw.machine_id)
+        source = unsafe String(unpacking: raw.source)
+        time = unsafe raw.time
+        progress = unsafe VolumeProgress?(unpacking: raw.progress)
+        reboot = unsafe raw.reboot
+        fenced = unsafe raw.fenced != 0
+        failure = unsafe String(unpacking: raw.failure)
+        cluster = unsafe raw.cluster
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeCopy, _ arena: Arena) {
+        unsafe raw.id = id
+        unsafe raw.role = .init(rawValue: UInt32(bitPattern: role.rawValue))
+        unsafe raw.place = .init(rawValue: UInt32(bitPattern: place.rawValue))
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.machine_id = arena.copy(machineID)
+        unsafe raw.source = arena.copy(source)
+        unsafe raw.time = time
+        unsafe raw.progress = arena.copy(progress)
+        unsafe raw.reboot = reboot
+        unsafe raw.fenced = fenced ? 1 : 0
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.cluster = cluster
+    }
+}
+
+/// Without volumes, it is about the pushed images.
+package struct VolumeBackup: WireMessage {
+    package var data: VolumeSet?
+    /// Of the newest backup in the target, in seconds since 1970; 0 if there is none.
+    package var time: UInt64
+    /// Why the last attempt failed; human-readable.
+    package var failure: String
+    package var intervalSeconds: UInt64
+    package var attempted: UInt64
+
+    package init() { self.init(data: nil) }
+
+    package init(
+        data: VolumeSet? = nil,
+        time: UInt64 = 0,
+        failure: String = "",
+        intervalSeconds: UInt64 = 0,
+        attempted: UInt64 = 0
+    ) {
+        self.data = data
+        self.time = time
+        self.failure = failure
+        self.intervalSeconds = intervalSeconds
+        self.attempted = attempted
+    }
+}
+
+extension VolumeBackup {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeBackup: @unsafe Packed {
+    static var name: StaticString { "VolumeBackup" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeBackup>) {
+        unsafe martlet__volume__volume_backup__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeBackup) {
+        self.init()
+        data = unsafe VolumeSet?(unpacking: raw.data)
+        time = unsafe raw.time
+        failure = unsafe String(unpacking: raw.failure)
+        intervalSeconds = unsafe raw.interval_seconds
+        attempted = unsafe raw.attempted
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeBackup, _ arena: Arena) {
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.time = time
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.interval_seconds = intervalSeconds
+        unsafe raw.attempted = attempted
+    }
+}
+
+package struct VolumeImage: WireMessage {
+    package var unit: String
+    package var image: String
+
+    package init() { self.init(unit: "") }
+
+    package init(unit: String = "", image: String = "") {
+        self.unit = unit
+        self.image = image
+    }
+}
+
+extension VolumeImage {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeImage: @unsafe Packed {
+    static var name: StaticString { "VolumeImage" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeImage>) {
+        unsafe martlet__volume__volume_image__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeImage) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        image = unsafe String(unpacking: raw.image)
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeImage, _ arena: Arena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.image = arena.copy(image)
+    }
+}
+
+/// Every task can be repeated.
+package struct VolumeTask: WireMessage {
+    package var name: String
+    package var action: VolumeAction
+    package var data: VolumeSet?
+    package var copy: UInt64
+    /// The IDs of these volumes' recorded copies on the machine. Others may be reused or deleted.
+    package var keep: [String]
+    /// For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside.
+    package var otherCopy: UInt64
+    /// The machine that gets the volumes, the address of its scheduler, and its RECEIVE task.
+    package var peer: String
+    package var address: String
+    package var peerTask: String
+    package var secret: [UInt8]
+    package var rate: UInt64
+    package var maxPauseMs: UInt32
+    /// To pull before the units stop.
+    package var images: [VolumeImage]
+    /// For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays.
+    package var preserves: Bool
+    /// For RETIRE, the copy is no longer wanted. Deleting it needs no free space.
+    package var deletes: Bool
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        action: VolumeAction = VolumeAction(rawValue: 0),
+        data: VolumeSet? = nil,
+        copy: UInt64 = 0,
+        keep: [String] = [],
+        otherCopy: UInt64 = 0,
+        peer: String = "",
+        address: String = "",
+        peerTask: String = "",
+        secret: [UInt8] = [],
+        rate: UInt64 = 0,
+        maxPauseMs: UInt32 = 0,
+        images: [VolumeImage] = [],
+        preserves: Bool = false,
+        deletes: Bool = false
+    ) {
+        self.name = name
+        self.action = action
+        self.data = data
+        self.copy = copy
+        self.keep = keep
+        self.otherCopy = otherCopy
+        self.peer = peer
+        self.address = address
+        self.peerTask = peerTask
+        self.secret = secret
+        self.rate = rate
+        self.maxPauseMs = maxPauseMs
+        self.images = images
+        self.preserves = preserves
+        self.deletes = deletes
+    }
+}
+
+extension VolumeTask {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeTask: @unsafe Packed {
+    static var name: StaticString { "VolumeTask" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTask>) {
+        unsafe martlet__volume__volume_task__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeTask) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        action = unsafe VolumeAction(rawValue: Int32(bitPattern: raw.action.rawValue))
+        data = unsafe VolumeSet?(unpacking: raw.data)
+        copy = unsafe raw.copy
+        keep = unsafe Array(unpacking: raw.keep, raw.n_keep)
+        otherCopy = unsafe raw.other_copy
+        peer = unsafe String(unpacking: raw.peer)
+        address = unsafe String(unpacking: raw.address)
+        peerTask = unsafe String(unpacking: raw.peer_task)
+        secret = unsafe [UInt8](unpacking: raw.secret)
+        rate = unsafe raw.rate
+        maxPauseMs = unsafe raw.max_pause_ms
+        images = unsafe Array(unpacking: raw.images, raw.n_images)
+        preserves = unsafe raw.preserves != 0
+        deletes = unsafe raw.deletes != 0
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.copy = copy
+        unsafe raw.n_keep = keep.count
+        unsafe raw.keep = arena.copy(keep)
+        unsafe raw.other_copy = otherCopy
+        unsafe raw.peer = arena.copy(peer)
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.peer_task = arena.copy(peerTask)
+        unsafe raw.secret = arena.copy(secret)
+        unsafe raw.rate = rate
+        unsafe raw.max_pause_ms = maxPauseMs
+        unsafe raw.n_images = images.count
+        unsafe raw.images = arena.copy(images)
+        unsafe raw.preserves = preserves ? 1 : 0
+        unsafe raw.deletes = deletes ? 1 : 0
+    }
+}
+
+package struct VolumeTasks: WireMessage {
+    package var tasks: [VolumeTask]
+    /// The tasks of another cluster ID are ignored.
+    package var cluster: UInt64
+
+    package init() { self.init(tasks: []) }
+
+    package init(tasks: [VolumeTask] = [], cluster: UInt64 = 0) {
+        self.tasks = tasks
+        self.cluster = cluster
+    }
+}
+
+extension VolumeTasks {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeTasks: @unsafe Packed {
+    static var name: StaticString { "VolumeTasks" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTasks>) {
+        unsafe martlet__volume__volume_tasks__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeTasks) {
+        self.init()
+        tasks = unsafe Array(unpacking: raw.tasks, raw.n_tasks)
+        cluster = unsafe raw.cluster
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeTasks, _ arena: Arena) {
+        unsafe raw.n_tasks = tasks.count
+        unsafe raw.tasks = arena.copy(tasks)
+        unsafe raw.cluster = cluster
+    }
+}
+
+package struct VolumeTaskReport: WireMessage {
+    package var name: String
+    package var done: Bool
+    /// Human-readable.
+    package var failure: String
+    /// Another attempt would fail too.
+    package var permanent: Bool
+    package var progress: VolumeProgress?
+    /// INSTALL has found data in the volumes' place.
+    package var setAside: Bool
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        done: Bool = false,
+        failure: String = "",
+        permanent: Bool = false,
+        progress: VolumeProgress? = nil,
+        setAside: Bool = false
+    ) {
+        self.name = name
+        self.done = done
+        self.failure = failure
+        self.permanent = permanent
+        self.progress = progress
+        self.setAside = setAside
+    }
+}
+
+extension VolumeTaskReport {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeTaskReport: @unsafe Packed {
+    static var name: StaticString { "VolumeTaskReport" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReport>) {
+        unsafe martlet__volume__volume_task_report__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeTaskReport) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        done = unsafe raw.done != 0
+        failure = unsafe String(unpacking: raw.failure)
+        permanent = unsafe raw.permanent != 0
+        progress = unsafe VolumeProgress?(unpacking: raw.progress)
+        setAside = unsafe raw.set_aside != 0
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: Arena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.done = done ? 1 : 0
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.permanent = permanent ? 1 : 0
+        unsafe raw.progress = arena.copy(progress)
+        unsafe raw.set_aside = setAside ? 1 : 0
+    }
+}
+
+package struct VolumeTaskReports: WireMessage {
+    package var reports: [VolumeTaskReport]
+
+    package init() { self.init(reports: []) }
+
+    package init(reports: [VolumeTaskReport] = []) {
+        self.reports = reports
+    }
+}
+
+extension VolumeTaskReports {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeTaskReports: @unsafe Packed {
+    static var name: StaticString { "VolumeTaskReports" }
+    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReports>) {
+        unsafe martlet__volume__volume_task_reports__init(raw)
+    }
+
+    init(unpacking raw: Martlet__Volume__VolumeTaskReports) {
+        self.init()
+        reports = unsafe Array(unpacking: raw.reports, raw.n_reports)
+    }
+
+    func pack(into raw: inout Martlet__Volume__VolumeTaskReports, _ arena: Arena) {
+        unsafe raw.n_reports = reports.count
+        unsafe raw.reports = arena.copy(reports)
+    }
+}
