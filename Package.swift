@@ -30,10 +30,10 @@ let settings: [SwiftSetting] = [
 ]
 
 /// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
-/// the store with its IO, and the code that reads whole images. They keep their assertions.
+/// the store with its IO, and the code that reads whole images and volumes. They keep their assertions.
 let optimised = [
     "Base", "Wire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
-    "ReleaseBundle",
+    "ReleaseBundle", "VolumeFiles",
 ]
 
 /// The simulators, and the cores that need speed only there. Swift optimises them but LLVM does not,
@@ -52,9 +52,14 @@ func optimisation(of name: String) -> [SwiftSetting] {
     ]
 }
 
-/// A release optimises for size in the groups that mostly wait for other programs.
+/// A release optimises for size in the targets that mostly wait for other programs.
 func size(at path: String) -> [SwiftSetting] {
-    guard ["cli/", "provision/", "compat/"].contains(where: path.hasPrefix) else { return [] }
+    guard
+        [
+            "cli/", "provision/", "compat/", "cluster/Volume", "scheduler/Compose",
+            "scheduler/Kubernetes",
+        ].contains(where: path.hasPrefix)
+    else { return [] }
     return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 }
 
@@ -194,7 +199,7 @@ let package = Package(
         library("cluster/IngressKeys", ["Offers", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
-        library("cluster/Timeline", ["ClusterModel", "Wire", "Base"]),
+        library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),
         library(
             "cluster/Diagnostics",
             [
@@ -220,8 +225,15 @@ let package = Package(
                 "UnitFiles", "Volumes", "Wire", "Base",
             ]),
         library(
+            "cluster/VolumeControl",
+            [
+                "Problems", "Records", "Placement", "ClusterModel", "Volumes", "Containers",
+                "UnitFiles", "Wire", "Base",
+            ]),
+        library(
             "cluster/RolloutEngine",
             [
+                "VolumeControl", "Volumes",
                 "NetworkModel",
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
                 "UnitFiles", "Wire", "Base",
@@ -313,11 +325,20 @@ let package = Package(
         // scheduler
         library(
             "scheduler/Scheduling",
-            ["ClusterModel", "Containers", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
+            [
+                "ClusterModel", "Containers", "Placement", "Records", "UnitFiles", "Volumes",
+                "Wire", "Base",
+            ]),
         library(
             "scheduler/Fleet",
             ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Compose", ["Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/VolumeFiles",
+            [
+                "Volumes", "ReleaseBundle", "Containers", "UnitFiles", "Daemon", "Client", "TLS",
+                "EventLoop", "CLinux", "Wire", "Base",
+            ]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         library(
             "scheduler/SchedulerConfig",
@@ -325,6 +346,7 @@ let package = Package(
         program(
             "scheduler/martlet-scheduler",
             [
+                "VolumeControl", "VolumeFiles",
                 "ImageCatalog", "ImageFormat",
                 "IngressModel",
                 "NetworkModel", "NetworkAllocation",
@@ -404,6 +426,7 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
+                "VolumeControl", "VolumeFiles", "Volumes",
                 "ImageCatalog", "ImageFormat", "Daemon",
                 "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
@@ -419,6 +442,8 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
+                "VolumeControl", "Volumes", "ImageFormat", "ImageCatalog", "ReleaseBundle",
+                "Records", "UnitFiles",
                 "Plans", "RPC", "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join",
                 "Tickets",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "UserOperations",
@@ -429,6 +454,7 @@ let package = Package(
         library(
             "cli/UnitCommands",
             [
+                "VolumeControl",
                 "AttachedFiles",
                 "ImageCatalog",
                 "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
@@ -507,6 +533,7 @@ let package = Package(
         library(
             "testing/ClusterSimulation",
             [
+                "VolumeControl",
                 "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
                 "Volumes", "Wire", "Base",
             ]),

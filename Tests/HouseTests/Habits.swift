@@ -144,7 +144,8 @@ enum ServiceRule {
     static let tools: Set = ["martlet", "martlet-simulate", "martlet-load", "martlet-container"]
     /// Units without a program of ours; examples and the units of Container Linux start what they like.
     static let companions: Set = [
-        "martlet-backup", "martlet-drain", "martlet-haproxy", "martlet-update-fallback",
+        "martlet-backup", "martlet-backup-volumes", "martlet-drain", "martlet-haproxy",
+        "martlet-update-fallback",
     ]
 
     static func violations(units: [SourceFile], programs: [String]) -> [String] {

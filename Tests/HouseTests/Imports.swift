@@ -16,7 +16,7 @@ enum Layers {
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
-        "UserOperations", "Projects",
+        "UserOperations", "Projects", "VolumeControl",
         "ImageCatalog", "ImageFormat",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress",

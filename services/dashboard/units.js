@@ -15,12 +15,21 @@ function serviceTable(rows) {
   }, rows);
 }
 
+// The time is in seconds since 1970.
+function age(time) {
+  const seconds = Math.max(0, Date.now() / 1000 - time);
+  const [size, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([size]) => seconds >= 2 * size) ?? [1, "s"];
+  return `${Math.floor(seconds / size)} ${unit} old`;
+}
+
 const volumeTable = (rows) => table({
   Volume: (row) => [row.namespace && row.kind !== "sticky" && muted(`${row.namespace}:`), h("span.name", {}, row.name)],
   Machine: (row) => [link("machines", row.machine), !row.online && [" ", badge("offline")]],
   Size: (row) => (row.size === null ? "–" : bytes(row.size)),
-  State: (row) => badge(row.state, row.state === "current" ? "good" : "warning"),
+  State: (row) => [badge(row.state, ["current", "standby"].includes(row.state) ? "good" : "warning"), row.activity && [" ", muted(row.activity)]],
   Units: (row) => list(row.units.map((name) => link("units", name))),
+  Standby: (row) => (row.standby_machine ? [link("machines", row.standby_machine), ", ", age(row.standby_time)] : "–"),
+  Backup: (row) => (row.backup_time ? age(row.backup_time) : "–"),
 }, rows);
 
 export function units(page) {

@@ -27,7 +27,7 @@ enum Limits {
         "/var/lib/martlet",
     ]
     /// The bytes of what a backup on a member reports.
-    static let remoteErrors = 4_096
+    static let remoteResult = 1 << 20
     /// Revisions that a restored store may skip.
     static let bump: Int64 = 1 << 40
     /// How often, in bytes, the bar of a work on files is drawn.
@@ -42,4 +42,9 @@ enum Limits {
     static let recovery = Instant.Span.seconds(600)
     /// Bytes of a backup in one request.
     static let uploadPart = 1 << 20
+    /// How long `BackupCommand=` may take, and the backups of all volumes.
+    static let backupCommand = Instant.Span.seconds(3_600)
+    static let volumeBackups = Instant.Span.seconds(86_400)
+    /// How long a recovery waits for machines before it takes their volumes for lost.
+    static let survivors = Instant.Span.seconds(45)
 }

@@ -4,6 +4,7 @@ package import CommandBase
 internal import Join
 internal import Plans
 internal import Records
+internal import VolumeControl
 internal import Wire
 
 extension CommandContext {
@@ -34,5 +35,13 @@ extension CommandContext {
             }
         }
         return true
+    }
+
+    /// `verb` is what the command does to the machine.
+    package func refuseToDropVolumes(of machine: String, _ view: ClusterView, _ verb: String)
+        throws(CommandError)
+    {
+        guard let reason = MachineVolumes(on: machine, view).refusal else { return }
+        throw .failed("cannot \(verb) '\(machine)': \(reason), or add --force".printable)
     }
 }

@@ -15,7 +15,7 @@ extension RolloutPlan {
         for step in steps {
             let release = [
                 step.version.isEmpty ? "-" : step.version, draft.version, cell(step.outages),
-                cell(step.moves),
+                cell(step.switches.map { $0 + " (standby)" } + step.moves),
             ]
             table.add(
                 ["\(step.wave)" + (step.isCanary ? " (canary)" : ""), step.machine, step.role]

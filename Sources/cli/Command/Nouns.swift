@@ -89,3 +89,21 @@ package struct SecretNoun: ParsableCommand {
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 }
+
+package struct VolumeNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "volume", "List, move, back up and restore the data of units.",
+            [
+                VolumeListVerb.self, VolumeMoveVerb.self, VolumePromoteVerb.self,
+                VolumeCancelVerb.self,
+                VolumeExportVerb.self, VolumeImportVerb.self, VolumeBackupVerb.self,
+                VolumeRestoreVerb.self,
+                VolumePruneVerb.self, VolumeAbandonVerb.self,
+            ])
+    }
+
+    @OptionGroup package var globalOptions: GlobalOptions
+
+    package init() {}
+}

@@ -11,6 +11,8 @@ package struct BackupName: Hashable, Comparable, Sendable, CustomStringConvertib
     package static let keyDigits = 8
     private static let suffix = ".backup"
 
+    /// What it is of, without a dash. For a volume, the revision counts its backups.
+    package let subject: String
     package let time: UInt64
     package let series: String
     package let keyID: String
@@ -18,19 +20,25 @@ package struct BackupName: Hashable, Comparable, Sendable, CustomStringConvertib
     package let isEmpty: Bool
 
     /// Of the backup that is taken now.
-    package init(_ schedule: BackupSchedule, revision: Int64) {
+    package init(_ schedule: BackupSchedule, revision: Int64, of subject: String = "store") {
+        self.subject = subject
         (time, series, keyID) = (schedule.now, schedule.series, schedule.keyID)
         (self.revision, isEmpty) = (revision, schedule.isEmpty)
     }
 
     /// Accepts only what `description` gives, so that no other file is ever taken for a backup.
     package init?(_ text: String) {
+        guard text.hasPrefix(Self.prefix) else { return nil }
+        self.init(ofAnySubject: text)
+    }
+
+    package init?(ofAnySubject text: String) {
         let parts = text.dropLast(Self.suffix.count).split(separator: "-").map(String.init)
         guard parts.count >= 5, let time = Self.seconds(parts[1]), Self.isSeries(parts[2]),
             parts[3] == Self.noKey || Self.isHex(parts[3], digits: Self.keyDigits),
             let revision = Int64(parts[4].dropFirst())
         else { return nil }
-        (self.time, series, keyID) = (time, parts[2], parts[3])
+        (subject, self.time, series, keyID) = (parts[0], time, parts[2], parts[3])
         (self.revision, isEmpty) = (revision, parts.count > 5)
         guard description.utf8.elementsEqual(text.utf8) else { return nil }
     }
@@ -53,7 +61,7 @@ package struct BackupName: Hashable, Comparable, Sendable, CustomStringConvertib
 
     package var description: String {
         let stamp = UTC.text(seconds: time).filter { $0 != "-" && $0 != ":" }
-        return "\(Self.prefix)\(stamp)-\(series)-\(keyID)-r\(revision)"
+        return "\(subject)-\(stamp)-\(series)-\(keyID)-r\(revision)"
             + (isEmpty ? "-empty" : "") + Self.suffix
     }
 

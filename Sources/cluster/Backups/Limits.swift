@@ -10,4 +10,8 @@ enum Limits {
     static let freeBytes = 1 << 30
     /// A member's backups take at most this part of their volume, unless the newest alone does.
     static let volumeShare = 10
+    /// The pause after a volume's backup has failed, since each attempt may freeze its units.
+    static let retry: UInt64 = 1_800
+    /// No backup takes longer to upload.
+    static let upload: UInt64 = 86_400
 }

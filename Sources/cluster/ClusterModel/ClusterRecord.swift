@@ -14,6 +14,8 @@ package enum ClusterRecord: Equatable, Sendable {
     case project(String, ProjectRecord?)
     case projectUnit(String, ProjectUnit?)
     case volume(VolumeRecord, isStored: Bool)
+    /// `VolumeTransfers` decodes these.
+    case volumeTransfer(key: [UInt8], value: [UInt8]?)
     /// `ImageRecords` decodes these.
     case pushedImages(key: [UInt8], value: [UInt8]?)
     /// The name is "UNIT/VERSION".
@@ -64,6 +66,8 @@ package enum ClusterRecord: Equatable, Sendable {
                 : .projectUnit(name, ProjectUnit(stored: value))
         case .volumes:
             return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
+                ?? (rest.contains(UInt8(ascii: "+"))
+                    ? .volumeTransfer(key: key, value: value) : nil)
         case .pushedImages: return .pushedImages(key: key, value: value)
         case .imagePins:
             return .imagePin(name, digest: value.map { String(decoding: $0, as: UTF8.self) })

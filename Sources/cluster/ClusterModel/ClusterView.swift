@@ -1,5 +1,5 @@
 package import NetworkModel
-internal import Volumes
+package import Volumes
 package import Wire
 
 /// The records of the cluster that a program has read, by unit or machine.
@@ -24,6 +24,9 @@ package struct ClusterView: Equatable, Sendable {
     package var bans: [String: BanRecord] = [:]
     /// Sorted by key; nil until they have been read.
     package var volumes: [VolumeRecord]?
+    package var volumeTransfers = VolumeTransfers()
+    /// The mod revisions of those two, by key.
+    package private(set) var volumeRevisions: [[UInt8]: Int64] = [:]
     package var pushedImages = ImageRecords()
     /// The digests that versions of units run, by "UNIT/VERSION".
     package var imagePins: [String: String] = [:]
@@ -67,6 +70,9 @@ package struct ClusterView: Equatable, Sendable {
         if pair.key == SystemKeys.networkHead {
             networkRevision = value == nil ? 0 : pair.modRevision
         }
+        if pair.key.starts(with: SystemKeys.volumes) {
+            volumeRevisions[pair.key] = value == nil ? nil : pair.modRevision
+        }
         let record = ClusterRecord(key: pair.key, value: value)
         if case .project(let name, _)? = record {
             projectRevisions[name] = value == nil ? nil : pair.modRevision
@@ -91,6 +97,7 @@ package struct ClusterView: Equatable, Sendable {
         case .project(let name, let record): projects[name] = record
         case .projectUnit(let unit, let record): projectUnits[unit] = record
         case .volume(let record, let isStored): set(record, isStored: isStored)
+        case .volumeTransfer(let key, let value): volumeTransfers.apply(key, value)
         case .machine(let name, let record): machines[name] = record
         case .pushedImages(let key, let value): pushedImages.apply(key, value)
         case .imagePin(let name, let digest): imagePins[name] = digest
@@ -123,7 +130,7 @@ package struct ClusterView: Equatable, Sendable {
         case .jobs: jobs = [:]
         case .rollingUpdates: rollingUpdates = [:]
         case .projects: (projects, projectUnits, projectRevisions) = ([:], [:], [:])
-        case .volumes: volumes = []
+        case .volumes: (volumes, volumeTransfers, volumeRevisions) = ([], VolumeTransfers(), [:])
         case .services: instances = [:]
         case .machines: machines = [:]
         case .pushedImages: pushedImages = ImageRecords()

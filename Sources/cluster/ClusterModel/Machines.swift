@@ -9,6 +9,11 @@ extension ClusterView {
         return names.union(provisioning.keys).sorted()
     }
 
+    /// Empty for a machine without the label.
+    package func zone(of machine: String) -> String {
+        machines[machine]?.labels(marked: marks[machine]).first { $0.name == "zone" }?.value ?? ""
+    }
+
     package func units(on machine: String) -> [String] {
         locations.keys.filter { currentLocations($0).contains { $0.machine == machine } }.sorted()
     }

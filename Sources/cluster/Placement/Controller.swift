@@ -402,13 +402,14 @@ package struct Controller: Equatable, Sendable {
     private mutating func grant(at now: Instant, clock: UInt64, _ decisions: inout [Decision]) {
         for machine in reboots.grantLocks(at: now) { tell(of: machine, at: now) }
         for machine in reboots.draining {
-            // A unit with data stops with its machine, and starts there again.
+            // A unit with data and no standby copy stops with its machine, and starts there again.
             let left = placement.units(toMoveFrom: machine).filter {
                 placement.anchor(of: $0, on: machine) == nil
             }
             let deadline = reboots.drainDeadline(of: machine)
-            let first = now < deadline && reboots.drains(machine) ? left.first : nil
-            if first != nil { wake(at: deadline) }
+            let waits = now < deadline && reboots.drains(machine)
+            let first = waits ? left.first : nil
+            if waits, first != nil || !reboots.volumeWaits.isEmpty { wake(at: deadline) }
             let successor = first.flatMap { unit in
                 placement.statuses(of: unit).first {
                     $0.machine != machine && $0.assigned?.target == .running
@@ -416,7 +417,7 @@ package struct Controller: Equatable, Sendable {
             }
             let note = reboots.updateDrain(
                 machine, left: first?.description, successor: successor?.machine,
-                count: left.count, clock: clock)
+                count: left.count, waitsForVolumes: waits, clock: clock)
             if let note { decisions.append(.noteReboot(machine, note)) }
         }
     }

@@ -65,7 +65,7 @@ package struct Machine: Equatable, Sendable {
         self.memory = memory
     }
 
-    func values(of label: String) -> [String] {
+    package func values(of label: String) -> [String] {
         labels.filter { $0.name == label }.map(\.value)
     }
 

@@ -95,7 +95,9 @@ extension Placement {
     private mutating func pick(_ job: Int, _ kind: Int32) -> Int? {
         var choice = Choice()
         if let site = dataSites(of: job).first {
-            guard let host = machines.known(site.machine), suits(kind, host) else { return nil }
+            guard let host = machines.known(site.machine), machines.hosts[host].machine != nil,
+                site.resumes ? isSelected(host, by: kind) : suits(kind, host)
+            else { return nil }
             consider(job, kind, host, &choice)
             return choice.host
         }

@@ -38,6 +38,20 @@ package struct RebootLocks: Equatable, Sendable {
         }
     }
 
+    /// Work on a volume that a machine's reboot waits for.
+    package struct VolumeWait: Equatable, Sendable {
+        let machine: String
+        let reason: String
+        /// `asked` of the request for which the work has been tried.
+        let tried: UInt64?
+
+        package init(on machine: String, _ reason: String, tried: UInt64? = nil) {
+            (self.machine, self.reason, self.tried) = (machine, reason, tried)
+        }
+    }
+
+    package var volumeWaits: [VolumeWait] = []
+
     private struct Waiter: Equatable {
         var machine: String
         var note: Request
@@ -118,7 +132,8 @@ package struct RebootLocks: Equatable, Sendable {
     /// `successor` is the machine on which that one is starting.
     /// Returns nil if nothing changed.
     package mutating func updateDrain(
-        _ machine: String, left: String?, successor: String?, count: Int, clock: UInt64
+        _ machine: String, left: String?, successor: String?, count: Int,
+        waitsForVolumes: Bool = false, clock: UInt64
     ) -> Request? {
         guard let place = queue.firstIndex(where: { $0.machine == machine }) else { return nil }
         var note = queue[place].note
@@ -127,6 +142,10 @@ package struct RebootLocks: Equatable, Sendable {
                 "still running '\(left)'"
                 + (successor.map { " until it is healthy on '\($0)'" } ?? "")
                 + (count > 1 ? ", and \(count - 1) more" : "")
+        } else if waitsForVolumes,
+            let wait = volumeWaits.first(where: { $0.machine == machine && $0.tried != note.asked })
+        {
+            note.reason = wait.reason
         } else {
             note.reason = ""
             note.granted = clock * 1_000_000_000

@@ -29,18 +29,12 @@ package struct Rehearsal {
 
     /// The machine keeps draining until `reopen`.
     package mutating func empty(_ machine: Machine) -> [Placement.Move] {
-        var reasons: [String: String] = [:]
         var emptied = machine
         emptied.isCordoned = true
         emptied.isDraining = true
         let units = placement.units(toMoveFrom: machine.name)
         placement.set(machine: machine.name, emptied, at: now)
-        for _ in 0..<(Limits.rehearsal + units.count) {
-            let decisions = placement.plan(at: now)
-            guard !decisions.isEmpty || placement.due != .never else { break }
-            for decision in decisions { carryOut(decision, &reasons) }
-            if placement.due != .never { now = max(now, placement.due) }
-        }
+        let reasons = settle(units.count)
         return units.map { unit in
             let places = placement.statuses(of: unit).filter { $0.assigned?.target != nil }
             let name = unit.description
@@ -52,6 +46,33 @@ package struct Rehearsal {
             }
             return .stays(name, because: reasons[name] ?? "the unit keeps running there")
         }
+    }
+
+    /// Takes the units' data to the machine, and returns why one of them could not follow.
+    package mutating func move(_ bindings: [VolumeBinding], to machine: String) -> String? {
+        for binding in bindings {
+            placement.set(binding, isStored: false)
+            placement.set(VolumeBinding(binding.unit, binding.volume, on: machine), isStored: true)
+        }
+        let reasons = settle(bindings.count)
+        for unit in bindings.map(\.unit) {
+            guard let reason = reasons[unit.description] else { continue }
+            let causes = reason.prefix { $0 != ";" }.drop { $0 != ":" }
+            return "'\(unit)' could not run on '\(machine)'\(causes)"
+        }
+        return nil
+    }
+
+    /// Returns the reasons of the units that are left pending.
+    private mutating func settle(_ units: Int) -> [String: String] {
+        var reasons: [String: String] = [:]
+        for _ in 0..<(Limits.rehearsal + units) {
+            let decisions = placement.plan(at: now)
+            guard !decisions.isEmpty || placement.due != .never else { break }
+            for decision in decisions { carryOut(decision, &reasons) }
+            if placement.due != .never { now = max(now, placement.due) }
+        }
+        return reasons
     }
 
     package mutating func reopen(_ machine: Machine) {

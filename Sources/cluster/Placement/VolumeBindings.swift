@@ -121,6 +121,7 @@ extension Placement {
 
     /// Stops the unit at once wherever it is assigned without its data: after an operator has chosen
     /// another copy, on a machine that was installed again, or where an earlier release has moved it.
+    /// It also stops a unit that a move holds.
     mutating func leaveWrongCopies(_ job: Int, _ decisions: inout [Decision]) {
         let own = volumeTable.bindings(of: jobs[job].name)
         for assignment in jobs[job].assignments where assignment.isAssigned {
@@ -133,7 +134,8 @@ extension Placement {
                 }
                 return !host.mayHold(current)
             }
-            if isWrong { release(job, Int(assignment.host), &decisions) }
+            let isHeld = volumeTable.hold(of: jobs[job].name) != nil
+            if isWrong || isHeld { release(job, Int(assignment.host), &decisions) }
         }
     }
 }

@@ -55,6 +55,7 @@ extension Placement {
             own.first { $0.volume == volume } ?? volumeTable.shared(volume, with: name)
         }
         if kinds[kind].need.isSticky { sites += own }
+        if let hold = volumeTable.hold(of: name) { sites.append(hold) }
         for volume in volumes where !sites.contains(where: { $0.volume == volume }) {
             if let site = unrecordedSite(of: volume, for: job, near: sites.first?.machine) {
                 sites.append(site)
@@ -93,7 +94,9 @@ extension Placement {
     mutating func dataObstacle(_ job: Int, _ host: Int) -> Obstacle? {
         guard let machine = machines.hosts[host].machine else { return nil }
         let sites = dataSites(of: job)
-        guard sites.allSatisfy({ $0.isOn(machine) }) else { return .withoutData }
+        guard sites.allSatisfy({ $0.isOn(machine) && $0.movingTo.isEmpty }) else {
+            return .withoutData
+        }
         // The followers of a unit that has data of its own cannot drive it away.
         let isHeld = extras[job]?.keepsData == true && !ownSites(of: job).isEmpty
         for keeper in isHeld ? [job] : dataKeepers(of: job) {
@@ -181,6 +184,9 @@ extension Placement {
     mutating func dataReason(_ job: Int) -> String? {
         let sites = dataSites(of: job)
         guard let site = sites.first else { return oldCopyReason(job) }
+        if let held = sites.first(where: { !$0.movingTo.isEmpty }) {
+            return "the \(held.volume) is switching to a copy on '\(held.movingTo)'"
+        }
         let place = "the \(site.volume) is on '\(site.machine)'"
         let command = site.abandonCommand
         if let other = sites.first(where: { $0.machine != site.machine }) {
@@ -190,7 +196,7 @@ extension Placement {
         guard let machine = machines.known(site.machine).flatMap({ machines.hosts[$0].machine })
         else {
             return "\(place), which is offline. The unit starts when that machine returns; if "
-                + "it never will, give the data up with '\(command)'"
+                + "it never will, use 'martlet volume promote' or 'restore', or give the data up with '\(command)'"
         }
         guard !sites.allSatisfy({ $0.isOn(machine) }) else { return place }
         return "the \(site.volume) was on '\(site.machine)', which now has another machine ID. To "

@@ -9,6 +9,10 @@ package struct VolumeBinding: Equatable, Sendable {
     package var machineID: String
     /// An operator has given up this copy.
     package var isAbandoned: Bool
+    /// The unit runs nowhere while this machine's copy becomes the current one; empty otherwise.
+    package var movingTo = ""
+    /// That hold has ended, and the unit may return even to a cordoned machine.
+    package var resumes = false
 
     package init(
         _ unit: UnitName, _ volume: UnitVolume, on machine: String, machineID: String = "",
@@ -62,6 +66,11 @@ struct VolumeTable: Equatable, Sendable {
     var isEmpty: Bool { byVolume.isEmpty }
 
     func bindings(of unit: UnitName) -> [VolumeBinding] { byUnit[unit] ?? [] }
+
+    /// The binding by which a move holds the unit.
+    func hold(of unit: UnitName) -> VolumeBinding? {
+        byUnit[unit]?.first { !$0.movingTo.isEmpty && !$0.isAbandoned }
+    }
 
     func copies(of volume: UnitVolume) -> [Copy] { byVolume[volume] ?? [] }
 

@@ -25,7 +25,8 @@ package struct MachineRemoval {
             onlyIfOffline ? [GuardedWrite(key: SystemKeys.machines + name, revision: 0)] : []
         // The records of data in use stay, so that its units do not start empty elsewhere.
         let abandoned = (view.volumes ?? []).filter { $0.machine == machine && $0.abandoned }
-        let deletions = (assignments + abandoned.map(\.key) + records).map {
+        let copies = view.volumeTransfers.copies.filter { $0.machine == machine }.map(\.key)
+        let deletions = (assignments + copies + abandoned.map(\.key) + records).map {
             GuardedWrite(key: $0, operation: .delete($0))
         }
         writes = guards + deletions

@@ -72,4 +72,6 @@ enum Limits {
 
     /// Samples of one metric.
     static let samples = 10_000
+    /// What a standby copy may take beyond two of its intervals, and a step of a move in all.
+    static let standbySlack = Instant.Span.seconds(60)
 }

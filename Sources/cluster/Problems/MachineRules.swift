@@ -141,7 +141,7 @@ extension ClusterView {
                 "volume/\(copy.machine)/\(name)", .volumeLost, isNeeded ? .error : .warning,
                 .init(.volume, name),
                 "is on '\(copy.machine)', which \(state); used by \(copy.units.joined(separator: ", "))",
-                run: "martlet volume list")
+                run: remedy(forLost: copy.data))
             return Finding(problem).excused(if: reboots.machines.contains(copy.machine))
         }
     }

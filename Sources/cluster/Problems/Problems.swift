@@ -47,7 +47,7 @@ extension ClusterView {
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
             + jobFindings(at: now)
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
-            + ingressFindings(reboots, at: now)
+            + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before.

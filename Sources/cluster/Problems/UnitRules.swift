@@ -163,7 +163,8 @@ struct UnitRules {
             verb: "why")
         let delay = verdict.since == 0 ? .seconds(0) : isRunning ? Limits.reaction : Limits.unitDown
         return Finding(problem, since: verdict.since, after: delay)
-            .excused(if: reboots.isAnyUnderWay || isBeingUpdated(unit))
+            .excused(
+                if: reboots.isAnyUnderWay || isBeingUpdated(unit) || view.isMoving(unit, at: now))
     }
 
     private func unscheduled(_ unit: String) -> Finding {

@@ -60,7 +60,15 @@ package struct ProjectVolumes {
         let left = Set(offline + deletions.map(\.machine)).subtracting(machines)
         var own = view.write(nil, keys)
         if !left.isEmpty { own.operation = nil }
-        return [own]
+        let copies = view.volumeTransfers.copies.filter { copy in
+            copy.contents.namespace == keys.project
+                && records.contains { machines.contains($0.machine) && copy.contents.contains($0) }
+        }.map { copy in
+            var discarded = copy
+            discarded.role = .discarded
+            return GuardedWrite(key: copy.key, operation: .put(copy.key, discarded.encoded))
+        }
+        return [own] + copies
             + records.filter { machines.contains($0.machine) }.map {
                 GuardedWrite(key: $0.key, operation: .delete($0.key))
             }

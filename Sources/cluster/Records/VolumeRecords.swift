@@ -1,6 +1,6 @@
 package import Placement
 internal import UnitFiles
-internal import Volumes
+package import Volumes
 package import Wire
 
 extension VolumeBinding {
@@ -10,12 +10,31 @@ extension VolumeBinding {
         self.init(
             unit, volume, on: record.machine, machineID: record.machineID,
             isAbandoned: record.abandoned)
+        (movingTo, resumes) = (record.movingTo, record.resumes)
     }
 
     package var record: VolumeRecord {
         VolumeRecord(
             name: volume.name, kind: VolumeKind(volume.kind),
             namespace: String(unit.namespace ?? ""), unit: unit.description, machine: machine,
-            machineID: machineID, abandoned: isAbandoned)
+            machineID: machineID, abandoned: isAbandoned, movingTo: movingTo, resumes: resumes)
+    }
+}
+
+extension VolumeTransfers {
+    /// A machine reboots after its volumes have switched to their standby copies, and not amid a move.
+    package var rebootWaits: [RebootLocks.VolumeWait] {
+        let moves = operations.filter { !$0.isOver && $0.kind != .replicate }.flatMap { operation in
+            [operation.source, operation.target].map {
+                RebootLocks.VolumeWait(
+                    on: $0, "moving \(operation.contents.names) to '\(operation.target)'")
+            }
+        }
+        return moves
+            + copies.filter { $0.role == .standby }.map {
+                .init(
+                    on: $0.source, "moving \($0.contents.names) to '\($0.machine)'",
+                    tried: $0.reboot)
+            }
     }
 }

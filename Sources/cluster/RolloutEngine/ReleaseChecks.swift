@@ -100,6 +100,11 @@ extension RolloutPlan {
 
     mutating func checkDrain(_ entry: WavePlanner.Entry) {
         let name = entry.machine
+        for (unit, target) in entry.switches {
+            warnings.append(
+                "'\(unit)' switches to its standby copy on '\(target)' before '\(name)' reboots, and is down while it restarts"
+            )
+        }
         for move in entry.moves {
             switch move {
             case .moves(let unit, _) where entry.outages.contains(unit):

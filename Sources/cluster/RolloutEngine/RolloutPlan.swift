@@ -51,6 +51,8 @@ package struct RolloutPlan {
         package var moves: [String] = []
         /// The units that run nowhere meanwhile.
         package var outages: [String] = []
+        /// The units that switch to their standby copies.
+        package var switches: [String] = []
     }
 
     package let change: Change
@@ -201,6 +203,7 @@ package struct RolloutPlan {
         for case .moves(let unit, let target) in entry.moves {
             step.moves.append("\(unit) to \(target)")
         }
+        step.switches = entry.switches.map { "\($0.unit) to \($0.to)" }
         steps.append(step)
         guard view.machines[name] != nil else { return blockers.append(advice(forOffline: name)) }
         if let obstacle = entry.obstacle {
@@ -229,6 +232,7 @@ package struct RolloutPlan {
                 "role": .string($0.role), "wave": .count($0.wave), "canary": .bool($0.isCanary),
                 "moves": .array($0.moves.map(JSON.string)),
                 "outages": .array($0.outages.map(JSON.string)),
+                "switches": .array($0.switches.map(JSON.string)),
             ])
         }
         return JSON([

@@ -13,6 +13,8 @@ struct WavePlanner {
         var moves: [Placement.Move] = []
         /// The units that run nowhere else while it reboots.
         var outages: [String] = []
+        /// The units that switch to their standby copies first.
+        var switches: [(unit: String, to: String)] = []
         /// Why it must not go down.
         var obstacle: String?
     }
@@ -21,6 +23,7 @@ struct WavePlanner {
     private struct State {
         /// Nil for a cloud-config, which drains nothing.
         var drains: Rehearsal?
+        var switches = PlannedSwitches()
         var survey = RebootSurvey()
         var moving: Set<String> = []
         /// By template, the instances that are down.
@@ -36,6 +39,7 @@ struct WavePlanner {
         (self.view, specs) = (view, SpecCache(view))
         forcesDrains = rollout.drainSeconds > 0
         state.drains = rollout.kind == .release ? Rehearsal(view.placement()) : nil
+        if rollout.kind == .release { state.switches = PlannedSwitches(view) }
         state.survey.voters = voters
         state.survey.instances = view.instances.sorted { $0.key < $1.key }.map(\.value)
     }
@@ -70,6 +74,10 @@ struct WavePlanner {
 
     private mutating func add(_ name: String, isFirst: Bool) -> Entry {
         var entry = Entry(machine: name)
+        if var drains = state.drains.take() {
+            entry.switches = state.switches.leave(name, in: &drains)
+            state.drains = drains
+        }
         if let machine = machine(name) { entry.moves = state.drains?.empty(machine) ?? [] }
         let sharing = account(for: &entry)
         // A cloud-config takes no unit down unless it is faulty, so one machine may always try it.
@@ -84,7 +92,12 @@ struct WavePlanner {
 
     /// Returns why the machine must not join others in a wave.
     private mutating func account(for entry: inout Entry) -> String? {
-        var obstacle: String?
+        let isPaired = state.switches.pairs(entry.machine, with: state.survey.goingDown)
+        var obstacle = isPaired ? "a volume and its standby copy would both be down" : nil
+        for (unit, _) in entry.switches {
+            state.survey.unitsWithData.insert(unit)
+            obstacle = takeDown(unit) ?? obstacle
+        }
         for move in entry.moves {
             switch move {
             case .moves(let unit, _):
@@ -119,6 +132,7 @@ struct WavePlanner {
         }
         var targets: [String: String] = [:]
         for case .moves(let unit, let target) in wave.flatMap(\.moves) { targets[unit] = target }
+        for (unit, target) in wave.flatMap(\.switches) { targets[unit] = target }
         for index in state.survey.instances.indices where !targets.isEmpty {
             if let target = targets[state.survey.instances[index].unit] {
                 state.survey.instances[index].machine = target
@@ -128,11 +142,5 @@ struct WavePlanner {
 
     private func machine(_ name: String) -> Machine? {
         view.machines[name].map { Machine($0, view.marks[name], name: name) }
-    }
-}
-
-extension ClusterView {
-    func zone(of machine: String) -> String {
-        machines[machine]?.labels(marked: marks[machine]).first { $0.name == "zone" }?.value ?? ""
     }
 }

@@ -120,7 +120,7 @@ extension RolloutController {
             rollout.knownProblems = rollout.knownProblems.filter(findings.present.contains)
         }
         rollout.wave += 1
-        rollout.hasOutage = wave.contains { !$0.outages.isEmpty }
+        rollout.hasOutage = wave.contains { !$0.outages.isEmpty || !$0.switches.isEmpty }
         beginStep()
         wait(for: "\(listed(machines: names)) to take the reboot lock", within: RolloutLimits.wait)
     }

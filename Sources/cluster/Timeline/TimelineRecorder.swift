@@ -1,5 +1,6 @@
 package import Base
 internal import ClusterModel
+internal import Volumes
 package import Wire
 
 /// Describes each watched key in a few phrases, and makes an event when a phrase changes.
@@ -74,6 +75,7 @@ package struct TimelineRecorder: Sendable {
         case .rollout(_, let record): (.update, "", nil, rollout(record))
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .project(let name, let record): (.unit, "", nil, project(name, record))
+        case .volumeTransfer(let key, let value): operation(key, value)
         case .pushedImages, .imagePin, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
             .webhookStatus, .backups, .caRotation, .networkStatus, .networkPlan:
@@ -102,6 +104,28 @@ package struct TimelineRecorder: Sendable {
             : record.phase == .deployed && !record.services.isEmpty
                 ? "project '\(name)' is deployed at version \(record.version)" : nil
         return [Fact(text, identity: "\(record.id) \(record.phase)", isWarning: isBack)]
+    }
+
+    /// Standby copies are too frequent for the timeline.
+    private static func operation(_ key: [UInt8], _ value: [UInt8]?) -> (
+        TimelineEvent.Kind, String, String?, [Fact]
+    )? {
+        var transfers = VolumeTransfers()
+        transfers.apply(key, value)
+        guard let operation = transfers.operations.first, operation.kind != .replicate else {
+            return value == nil ? (.placement, "", nil, []) : nil
+        }
+        let (names, isMove) = (operation.contents.names, operation.kind == .move)
+        let text: String? =
+            switch operation.phase {
+            case .starting where isMove: "has moved here with \(names) from '\(operation.source)'"
+            case .starting:
+                "now has a \(operation.kind)d copy of \(names), in place of that on '\(operation.source)'"
+            case .failed: "could not \(operation.kind) \(names): \(operation.reason)"
+            default: nil
+            }
+        let fact = Fact(text, isWarning: !isMove || operation.phase == .failed)
+        return (.placement, operation.target, operation.contents.units.first, [fact])
     }
 
     private static func version(_ text: String) -> String {

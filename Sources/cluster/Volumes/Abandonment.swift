@@ -33,6 +33,8 @@ package struct Abandonment: Equatable, Sendable {
         case whichCopy([String])
         case replacementIsOffline
         case replacementHasNoCopy
+        /// Its copy is not, or not for long, where a unit would find it.
+        case replacementIsAside
         /// A unit of this namespace uses the copy.
         case replacementIsForeign(String)
     }
@@ -49,7 +51,7 @@ package struct Abandonment: Equatable, Sendable {
     /// `files` are the stored unit files, and `machines` those that are online.
     package init(
         _ request: Request, records: [VolumeRecord], machines: [String: MachineRecord],
-        files: [String: String]
+        files: [String: String], copies: [VolumeCopy] = []
     ) throws(Refusal) {
         // A sticky unit's data has the unit's name, which can be written in several ways.
         let unit = try? UnitName(
@@ -61,12 +63,17 @@ package struct Abandonment: Equatable, Sendable {
         guard !named.isEmpty else { throw .notFound }
         let chosen = try Abandonment.copy(among: named.filter { !$0.abandoned }, request)
         let there = records.filter { !$0.abandoned && $0.machine == chosen.first?.machine }
-        let affected = Abandonment.closure(of: chosen, among: there, files)
+        let affected = VolumeTies(there, files).closure(of: chosen)
         guard let replacement = request.replacement else {
             lost = affected
             puts = affected.map(\.abandoning)
             return
         }
+        let isAside = copies.contains {
+            $0.machine == replacement && $0.contents.contains(named[0])
+                && ($0.place != .aside || $0.role == .previous)
+        }
+        guard !isAside else { throw .replacementIsAside }
         let id = try Abandonment.machineID(of: replacement, for: named[0], records, machines)
         // With no copy in use, this takes back an abandonment.
         let moved = affected.isEmpty ? named.filter { $0.machine == replacement } : affected
@@ -130,27 +137,6 @@ package struct Abandonment: Equatable, Sendable {
                 && !keys.contains($0.key)
         }
     }
-
-    /// `records` with all those of the machine that would keep their units on it.
-    private static func closure(
-        of records: [VolumeRecord], among all: [VolumeRecord], _ files: [String: String]
-    ) -> [VolumeRecord] {
-        let links = UnitLinks(Set(all.map(\.unit)).sorted(), files)
-        let byUnit = Dictionary(grouping: all, by: \.unit)
-        let byVolume = Dictionary(grouping: all) { [$0.namespace, "\($0.kind.rawValue)", $0.name] }
-        var (result, keys, next) = (records, Set(records.map(\.key)), 0)
-        var visited: Set<String> = []
-        while next < result.count {
-            let record = result[next]
-            next += 1
-            var tied = byVolume[[record.namespace, "\(record.kind.rawValue)", record.name]] ?? []
-            if links.needs(record) {
-                tied += links.group(of: record.unit, &visited).flatMap { byUnit[$0] ?? [] }
-            }
-            result += tied.filter { keys.insert($0.key).inserted }
-        }
-        return result
-    }
 }
 
 extension VolumeRecord {
@@ -158,47 +144,5 @@ extension VolumeRecord {
         var record = self
         record.abandoned = true
         return record
-    }
-}
-
-/// The options of some units, and which units `MachineOf=` ties to them.
-private struct UnitLinks {
-    private var specs: [String: UnitSpec] = [:]
-    private var neighbours: [String: [String]] = [:]
-
-    init(_ units: [String], _ files: [String: String]) {
-        var open = units
-        while let unit = open.popLast() {
-            guard specs[unit] == nil, let name = try? UnitName(unit),
-                let text = files.value(ofUnit: unit)
-            else { continue }
-            let spec = UnitSpec(text, of: name)
-            specs[unit] = spec
-            for other in spec.machineOf.map(\.description) {
-                neighbours[unit, default: []].append(other)
-                neighbours[other, default: []].append(unit)
-                open.append(other)
-            }
-        }
-    }
-
-    /// False if the unit's file no longer names the volume, so that the unit need not leave for it.
-    func needs(_ record: VolumeRecord) -> Bool {
-        guard let spec = specs[record.unit], let name = try? UnitName(record.unit) else {
-            return true
-        }
-        return spec.volumes.isEmpty
-            ? spec.keepsData : spec.volumes.contains { $0.resolved(for: name) == record.volume }
-    }
-
-    /// The unit and those that are tied to it, except those in `visited`, to which it adds them.
-    func group(of unit: String, _ visited: inout Set<String>) -> [String] {
-        var (group, open) = ([String](), [unit])
-        while let member = open.popLast() {
-            guard visited.insert(member).inserted else { continue }
-            group.append(member)
-            open += neighbours[member] ?? []
-        }
-        return group
     }
 }

@@ -12,6 +12,10 @@ package struct VolumeList: Equatable, Sendable {
         case diverged
         /// An operator has given it up. It is still on its machine.
         case abandoned
+        /// It follows the current one at an interval.
+        case standby
+        /// A move has left it behind, and it is kept until the units are healthy.
+        case previous
     }
 
     /// One volume on one machine.
@@ -29,6 +33,17 @@ package struct VolumeList: Equatable, Sendable {
         package var usage: VolumeUsage?
         /// The machine has looked for it, and has not found it.
         package var isMissing = false
+        /// For a copy that is kept aside, its record.
+        package var kept: VolumeCopy?
+        /// These three are set for the current copy.
+        package var standby: VolumeCopy?
+        package var backup: VolumeBackup?
+        package var operation: VolumeOperation?
+
+        package var data: VolumeSet {
+            VolumeSet(
+                namespace: namespace, volumes: VolumeName(volume).map { [$0] } ?? [], units: units)
+        }
 
         /// Whether several instances of one template write to it.
         package var isSharedByInstances: Bool {
@@ -50,6 +65,13 @@ package struct VolumeList: Equatable, Sendable {
                 ("online", .bool(isOnline)), ("state", .string(state.rawValue)),
                 ("units", .array(units.map(JSON.string))), ("size", number(usage?.size) ?? .null),
                 ("modified", number(usage?.modified) ?? .null),
+                ("copied", number(kept.map { $0.time / 1_000_000_000 }) ?? .null),
+                ("pause_ms", number(kept?.progress.map { UInt64($0.pauseMs) }) ?? .null),
+                ("network_bytes", number(kept?.progress?.networkBytes) ?? .null),
+                ("standby_machine", standby.map { .string($0.machine) } ?? .null),
+                ("standby_time", number(standby.map { $0.time / 1_000_000_000 }) ?? .null),
+                ("backup_time", number(backup?.time) ?? .null),
+                ("activity", operation.map { .string($0.activity) } ?? .null),
             ]
             return .object(members.map { JSON.Member($0.0, $0.1) })
         }
@@ -64,7 +86,10 @@ package struct VolumeList: Equatable, Sendable {
     package private(set) var copies: [Copy] = []
 
     /// `machines` are those that are online.
-    package init(_ records: [VolumeRecord], machines: [String: MachineRecord]) {
+    package init(
+        _ records: [VolumeRecord], machines: [String: MachineRecord],
+        transfers: VolumeTransfers = .init()
+    ) {
         var found: [Place: VolumeUsage] = [:]
         for (machine, record) in machines {
             for usage in record.inventory?.volumes ?? [] {
@@ -80,7 +105,41 @@ package struct VolumeList: Equatable, Sendable {
         copies.sort { $0.order < $1.order }
         markSplitVolumes()
         addUnrecorded(found)
+        add(transfers, machines)
         copies.sort { $0.order < $1.order }
+    }
+
+    private mutating func add(_ transfers: VolumeTransfers, _ machines: [String: MachineRecord]) {
+        for (index, copy) in copies.enumerated() where copy.state == .current {
+            let operations = transfers.operations(on: copy.data)
+            copies[index].standby = transfers.copies(of: copy.data).first { $0.role == .standby }
+            copies[index].backup = transfers.backup(of: copy.data).flatMap {
+                $0.time == 0 ? nil : $0
+            }
+            copies[index].operation =
+                operations.last { !$0.isOver } ?? operations.last { $0.kind == .replicate }
+        }
+        let states: [VolumeRole: State] = [
+            .standby: .standby, .previous: .previous, .diverged: .diverged,
+        ]
+        for kept in transfers.copies {
+            let (data, isLeaving) = (kept.contents, kept.place != .aside || kept.role == .previous)
+            for volume in data.volumes.map(\.volume) {
+                copies.removeAll {
+                    isLeaving && $0.kept == nil && $0.state != .current && $0.volume == volume
+                        && $0.machine == kept.machine
+                }
+                guard let state = states[kept.role] else { continue }
+                let size = data.volumes.count == 1 ? kept.progress?.totalBytes : nil
+                copies.append(
+                    Copy(
+                        volume: volume, namespace: data.namespace, machine: kept.machine,
+                        isOnline: machines[kept.machine] != nil, state: state, units: [],
+                        usage: size.map {
+                            VolumeUsage(size: $0, modified: kept.time / 1_000_000_000)
+                        }, kept: kept))
+            }
+        }
     }
 
     /// Nil for an abandoned copy that no longer exists.

@@ -2,6 +2,7 @@
 ///
 /// - `VolumeList` joins the records with what the machines have found on their disks.
 /// - `Abandonment` plans the one change that lets a unit start without its data.
+/// - `VolumeGroup` is what moves together, and `VolumeTransfers` has the records of moves and copies.
 /// - `VolumeSurvey` turns a machine's measurements into its inventory.
 ///
 /// Invariants:
@@ -56,6 +57,7 @@ extension VolumeRecord {
         self.init(
             name: parts[3], kind: VolumeKind(rawValue: kind),
             namespace: String(unit.namespace ?? ""), unit: parts[0], machine: parts[1],
-            machineID: stored?.machineID ?? "", abandoned: stored?.abandoned ?? false)
+            machineID: stored?.machineID ?? "", abandoned: stored?.abandoned ?? false,
+            movingTo: stored?.movingTo ?? "", resumes: stored?.resumes ?? false)
     }
 }

@@ -96,3 +96,14 @@ package enum ProcessFacts {
         String(decoding: (try? SmallFile.read(path, limit: 4096)) ?? [], as: UTF8.self)
     }
 }
+
+extension ProcessFacts {
+    /// Lends the words as a list of C strings that ends with nil, as exec(3) takes it.
+    package static func withStrings<Value>(
+        _ words: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> Value
+    ) -> Value {
+        var strings = unsafe words.map { unsafe strdup($0) } + [nil]
+        defer { for index in unsafe strings.indices { unsafe free(strings[index]) } }
+        return unsafe strings.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!) }
+    }
+}

@@ -107,7 +107,7 @@ package struct Subprocess {
 
     /// Without NOTIFY_SOCKET and the caller's locale. In a sandbox that hides PID 1, systemctl needs
     /// SYSTEMD_IGNORE_CHROOT from the unit.
-    private static var environment: [String] {
+    package static var environment: [String] {
         let inherited = "SYSTEMD_IGNORE_CHROOT"
         let value = Environment.own([inherited])[inherited]
         return ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"]

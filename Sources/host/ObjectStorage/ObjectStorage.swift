@@ -43,11 +43,15 @@ package protocol ObjectStore: ObjectSource {
 }
 
 extension ObjectStore {
+    package func put(_ name: String, bytes: [UInt8]) throws(StorageFailure) {
+        try put(name, try temporaryFile(bytes))
+    }
+
     /// Writes, lists, reads and deletes a small object.
     package func check() throws(StorageFailure) {
         let name = "martlet-check-\(Hex.id(UInt64.random(in: 1...(.max))))"
         let content = Array(name.utf8)
-        try put(name, try temporaryFile(content))
+        try put(name, bytes: content)
         do throws(StorageFailure) { try expect(name, toHold: content) } catch {
             try? delete(name)
             throw error

@@ -1,8 +1,8 @@
 internal import CZstd
 
 /// libzstd, for one segment at a time. A `prefix` is content that both sides already have.
-enum Zstd {
-    static func compress(_ content: [UInt8], level: Int, prefix: [UInt8] = []) -> [UInt8] {
+package enum Zstd {
+    package static func compress(_ content: [UInt8], level: Int, prefix: [UInt8] = []) -> [UInt8] {
         let context = unsafe ZSTD_createCCtx()
         defer { unsafe ZSTD_freeCCtx(context) }
         unsafe ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, Int32(level))
@@ -23,7 +23,7 @@ enum Zstd {
     }
 
     /// Nil unless `stored` decompresses to exactly `size` bytes. `pause` is called after each slice.
-    static func decompress(
+    package static func decompress(
         _ stored: [UInt8], size: Int, prefix: [UInt8] = [], pause: () -> Void = {}
     ) -> [UInt8]? {
         let context = unsafe ZSTD_createDCtx()

@@ -30,7 +30,44 @@ package struct SchedulingOption: Sendable {
             option.legacyName.map { ($0, option.name) }
         })
 
-    package static let all = fleet + placement + lifecycle
+    package static let all = fleet + placement + lifecycle + data
+
+    private static let data = [
+        SchedulingOption(
+            name: "Standby",
+            meaning: """
+                Keep a copy of the unit's volumes on another machine, in another zone if there is \
+                one, and renew it at the 'interval'. The unit is frozen for the end of each copy, \
+                for at most 'pause'. Before a planned reboot it switches to the copy. With \
+                'promote', it also does after the loss of its machine, if that loses no more than \
+                this duration of writes; that implies Exclusive=yes.
+                """,
+            values: """
+                yes, no, or any of interval=DURATION (5m), pause=DURATION (5s), rate=BYTES a \
+                second and promote=DURATION; a leading bare duration means interval
+                """,
+            defaultValue: "no", example: "1m promote=5m"),
+        SchedulingOption(
+            name: "Backup",
+            meaning: """
+                Back up the unit's volumes to the cluster's backup target at the 'interval'. The \
+                unit is frozen for at most 'pause'. The target keeps the newest 'keep' backups, \
+                and the last one of each of 'keep-days' days.
+                """,
+            values: """
+                yes, no, or any of interval=DURATION, pause=DURATION, keep=N and keep-days=N; a \
+                leading bare duration means interval
+                """,
+            defaultValue: "interval=24h pause=5s keep=3 keep-days=7, if there is a target",
+            example: "6h keep-days=30"),
+        SchedulingOption(
+            name: "BackupCommand",
+            meaning: """
+                Run this in the unit's container, or beside its process, before each backup. It \
+                should write a dump into one of the volumes. If it fails, so does the backup.
+                """,
+            values: "a command for /bin/sh", defaultValue: "none", example: "redis-cli save"),
+    ]
 
     private static let fleet = [
         SchedulingOption(

@@ -51,6 +51,11 @@ package struct UnitSpec: Equatable, Sendable {
     package var volumes: [UnitVolume] = []
     /// The data in `volumes` may be left behind.
     package var isEphemeral = false
+    package var standby: StandbyPolicy?
+    /// Nil unless the file sets it.
+    package var backup: BackupPolicy?
+    /// A shell command that runs in the unit before each backup.
+    package var backupCommand: String?
     /// How many instances of a template may be down at once for drains and preemption.
     package var drain = 1
     /// The names of the secrets that the unit gets in `$CREDENTIALS_DIRECTORY`.
@@ -162,6 +167,7 @@ package struct UnitSpec: Equatable, Sendable {
                 faults.append(UnitFault(error.message, line: setting.line))
             }
         }
+        if standby?.promote != nil { isExclusive = true }
     }
 
     private static func unknownOption(_ setting: UnitFile.Setting, among known: [String])
@@ -218,6 +224,9 @@ package struct UnitSpec: Equatable, Sendable {
             let isFlag = Quantity.flag(value.lowercased())
             sticky = isFlag == false ? nil : isFlag == true ? .forever : try Policy.span(value)
         case "Ephemeral": isEphemeral = try Policy.flag(value)
+        case "Standby": standby = try StandbyPolicy(value)
+        case "Backup": backup = try BackupPolicy(value)
+        case "BackupCommand": backupCommand = value.isEmpty ? nil : value
         case "Drain": drain = try Policy.number(value, 0...Limits.count)
         case "Secret":
             for word in UnitSpec.splitList(value) where !hasOverlongList {
@@ -303,6 +312,16 @@ package struct UnitSpec: Equatable, Sendable {
         }
         if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
         if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
+        if standby != nil || backup?.isEnabled == true || backupCommand != nil,
+            volumes.isEmpty || !keepsData
+        {
+            found.append(
+                "Standby=, Backup= and BackupCommand= need a named volume or StateDirectory=, and "
+                    + "cannot be combined with Ephemeral= or Global=")
+        }
+        if standby != nil, sticky == .forever || machine != nil {
+            found.append("Standby= cannot be combined with Sticky=yes or MachineID=")
+        }
         if isEphemeral, sticky == .forever {
             found.append("Ephemeral=yes cannot be combined with Sticky=yes")
         }

@@ -63,7 +63,7 @@ package struct WorkerAccess: Equatable, Sendable {
             SystemKeys.machines, SystemKeys.nodes, SystemKeys.reboots, SystemKeys.updateRecords,
             SystemKeys.provisioning, SystemKeys.changeReports, SystemKeys.nameConflicts,
             SystemKeys.trustReports, SystemKeys.networkStatuses, SystemKeys.ingressStatuses,
-            SystemKeys.workerBlobs,
+            SystemKeys.workerBlobs, SystemKeys.volumeReports,
         ] {
             add(WorkerAccess.single(folder + Array(machine.utf8), .readWrite))
         }
@@ -75,6 +75,7 @@ package struct WorkerAccess: Equatable, Sendable {
         for key in [ChangeRequest.key(of: machine), ChangeRequest.textKey(of: machine)] {
             add(WorkerAccess.single(key, .read))
         }
+        add(WorkerAccess.single(SystemKeys.volumeTasks + machine.utf8, .read))
         // The rollout, and the machines that it can fetch a release from.
         add(WorkerAccess.prefix(SystemKeys.updates, .read))
         // Never writable: a forged assignment could name any secret.

@@ -38,7 +38,7 @@ struct MartletOptions {
         let names = SchedulingOption.all.map(\.name)
         for (key, value) in try node?.entries() ?? [] {
             let matching = { (known: [String]) in
-                known.first { $0.lowercased() == key.lowercased() }
+                known.first { $0.lowercased() == key.lowercased().filter { $0 != "_" } }
             }
             if key == "domains" {
                 domains = try (value.scalar == nil ? value.items() : [value]).map(
@@ -59,6 +59,16 @@ struct MartletOptions {
                             : advice))
             }
         }
+    }
+
+    /// A volume's options apply to each service that mounts it.
+    init(ofVolume node: Node?) throws {
+        for (key, value) in try node?.entries() ?? []
+        where !["standby", "backup"].contains(key.lowercased()) {
+            throw value.error(
+                "unknown key '\(key)' in a volume's 'x-martlet'; expected standby or backup")
+        }
+        try self.init(node)
     }
 
     private static func domain(_ node: Node) throws -> Domain {
@@ -100,6 +110,7 @@ struct MartletOptions {
                 "'revert' cannot be set in 'x-martlet': a failed update reverts the whole project")
         }
         if key == "Schedule" { return CronSchedule(cron: value)?.calendar ?? value }
+        if key == "BackupCommand" { return value.replacing("%", with: "%%") }
         return ["true": "yes", "false": "no"][value] ?? value
     }
 

@@ -3,6 +3,7 @@ import DaemonMain
 import Glibc
 import Roff
 import SchedulerConfig
+import VolumeFiles
 
 /// martlet-scheduler places the cluster's units on machines and runs them through systemd.
 ///
@@ -10,6 +11,7 @@ import SchedulerConfig
 /// - Agent/: `AgentShell` runs the units that are assigned to this machine.
 /// - Leader/: `DispatcherShell` campaigns and, while it leads, writes the assignments.
 /// - Exec/: `MachineServer` serves logs, exec sessions, tunnels and the machine's status.
+/// - Volumes/: `VolumeShell` runs the tasks that copy volumes, as `VolumeHelper`.
 /// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
 /// The two shells perform the effects of the cores in `Scheduling`. The same binary also runs as the
@@ -57,6 +59,7 @@ struct MartletScheduler: DaemonCommand {
 
     static func main() {
         if let code = ExecSupervisor.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
+        if let code = VolumeHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         runMain()
     }
 

@@ -34,7 +34,8 @@ struct Options {
             address: store.machineAddress ?? "127.0.0.1", labels: config.labels,
             cpu: UInt32(clamping: config.cpu ?? ThisMachine.cores * 1_000),
             memory: UInt64(clamping: config.memory ?? ThisMachine.memory / 10 * 9),
-            version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true)
+            version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true,
+            copiesVolumes: !flags.user)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

@@ -39,6 +39,7 @@ final class SchedulerService: Service {
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
         agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
         calls.blobs = agent.map { BlobServer($0.blobs, usesTLS: keyring != nil) }
+        calls.volumes = agent?.volumes
         agent?.onAdmission = { [copy] admission in
             calls.isRefused = admission.isRefused
             context.report(admission.reason ?? status)

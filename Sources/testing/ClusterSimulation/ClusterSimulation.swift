@@ -12,6 +12,7 @@
 ///   `Scenario` is the configuration drawn from the seed.
 /// - `SimulatedUsers` changes the desired state, and `ClusterFaultInjector` injects faults.
 /// - `SimulatedVolumes` gives units data in every second run, abandons volumes and replaces disks.
+/// - `TransferTrial` moves and promotes one volume instead, with `VolumeController` and `VolumeWorker`.
 /// - `LeaderView` checks each decision against what the leader knew, with `DisruptionChecker` for the
 ///   disruption budget. `InvariantChecker` checks the actual state of all machines.
 /// - `LargeCluster` is a benchmark of `Placement` alone, for 10,000 machines.
@@ -41,6 +42,7 @@ package struct ClusterSimulation {
         package var without: [String] = []
         /// A mistake on purpose, to try who looks for it.
         package var injectedBug: InjectedBug?
+        package var transfer: Transfer?
         /// Is given every line of the trace.
         package var trace: ((String) -> Void)?
 

@@ -16,6 +16,7 @@ extension ClusterSimulation {
         package var busErrors = 0
         package var startsWithData = 0
         package var abandonments = 0
+        package var handovers = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -28,6 +29,7 @@ extension ClusterSimulation {
                 \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
+                \.handovers,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

@@ -17,6 +17,7 @@ final class DispatcherHost {
     private var expired: Set<[UInt8]> = []
 
     private var world: World { process.world }
+    var leadership: Compare? { driver.core.leadership }
     private var bug: InjectedBug? { world.scenario.injectedBug }
 
     init(_ process: Process) {
@@ -89,6 +90,8 @@ final class DispatcherHost {
         let time = process.time
         // Units that are rate-limited after a mass failure have no recorded reason.
         let isFinished = driver.core.controllerDue.since(time.now) >= .seconds(1)
+        // These checks do not know that a move may hold a unit.
+        guard world.transfer == nil else { return }
         view.check(decisions, world, at: time, isFinished: isFinished)
     }
 }

@@ -16,6 +16,7 @@ final class Node {
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
     private(set) var inventory = VolumeInventory()
+    var disk = SimulatedDisk()
     private(set) var hasPower = false
     /// How long it was on when the world began; clocks of two machines have nothing in common.
     let age: Instant.Span
@@ -42,7 +43,7 @@ final class Node {
                 MachineLabel(name: "disk", value: disk),
             ], cpu: UInt32(generator.pick([2_000, 4_000, 8_000])),
             memory: UInt64(generator.pick([2, 4, 8])) << 30, version: "1",
-            listen: "10.0.0.\(number):2385")
+            listen: "10.0.0.\(number):2385", copiesVolumes: true)
         systemd = SimulatedSystemd(self)
     }
 

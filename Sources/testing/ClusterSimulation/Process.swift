@@ -166,6 +166,7 @@ extension World {
 
     /// Whoever follows hears of it, and whoever is next in line.
     func storeChanged() {
+        transfer?.storeChanged()
         for node in nodes {
             for replica in node.daemon?.process.replicas ?? [] { replica.deliverChanges() }
         }

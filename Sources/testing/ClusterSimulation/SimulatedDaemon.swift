@@ -5,12 +5,14 @@ import Scheduling
 final class SimulatedDaemon {
     let process: Process
     let agent: AgentHost
-    private let dispatcher: DispatcherHost?
+    let dispatcher: DispatcherHost?
+    let volumes: VolumeHost?
 
     init(_ node: Node) {
         process = Process(node)
         agent = AgentHost(process)
         dispatcher = node.number <= Limits.candidates ? DispatcherHost(process) : nil
+        volumes = node.world.transfer == nil ? nil : VolumeHost(process, mayLead: dispatcher != nil)
     }
 }
 

@@ -19,8 +19,10 @@ final class SimulatedUsers {
     }
 
     func begin() {
-        for _ in 0..<(world.scenario.fill * world.nodes.count) { start() }
-        scheduleAction()
+        if world.transfer == nil {
+            for _ in 0..<(world.scenario.fill * world.nodes.count) { start() }
+            scheduleAction()
+        }
         expireLeases()
         rebootMachines()
     }

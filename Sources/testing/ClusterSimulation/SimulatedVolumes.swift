@@ -33,7 +33,7 @@ final class SimulatedVolumes {
     init(_ world: World, _ generator: SeededGenerator) {
         self.world = world
         self.generator = generator
-        isEnabled = self.generator.coin()
+        isEnabled = self.generator.coin() && world.transfer == nil
     }
 
     // MARK: Unit files
@@ -75,6 +75,10 @@ final class SimulatedVolumes {
 
     /// Called when systemd starts a unit's process.
     func willRun(_ unit: String, _ text: String, on node: Node) {
+        if let transfer = world.transfer {
+            node.create([UnitVolume(.stateDirectory, "db")])
+            transfer.write(on: node)
+        }
         guard isEnabled, let name = try? UnitName(unit), let spec = world.unitSpec(text, of: name)
         else { return }
         let volumes = spec.volumes.map { $0.resolved(for: name) }

@@ -19,6 +19,8 @@ final class World {
     private(set) var users: SimulatedUsers!
     private(set) var faultInjector: ClusterFaultInjector!
     private(set) var volumes: SimulatedVolumes!
+    /// It takes the place of the users and of their volumes.
+    private(set) var transfer: TransferTrial?
     let checker = InvariantChecker()
     private var convergence = ConvergenceCache()
     /// Faults have ended, and what was broken is mended.
@@ -37,6 +39,9 @@ final class World {
         users = SimulatedUsers(self, SeededGenerator(seed: seed, name: "cluster.people"))
         faultInjector = ClusterFaultInjector(
             self, SeededGenerator(seed: seed, name: "cluster.accidents"))
+        transfer = options.transfer.map {
+            TransferTrial($0, self, SeededGenerator(seed: seed, name: "cluster.transfer"))
+        }
         volumes = SimulatedVolumes(self, SeededGenerator(seed: seed, name: "cluster.volumes"))
         var generator = SeededGenerator(seed: seed, name: "cluster.machines")
         for number in 1...scenario.machines {
@@ -49,6 +54,7 @@ final class World {
         users.begin()
         faultInjector.start()
         volumes.begin()
+        transfer?.begin()
         at(Moment.zero + scenario.duration) { [unowned self] in heal() }
         while violation == nil, !isOver, let (time, event) = schedule.next() {
             now = time
@@ -114,17 +120,17 @@ final class World {
         note("all faults end")
         isHealed = true
         faultInjector.heal()
-        users.heal()
+        if transfer == nil { users.heal() }
         watch(since: now, calm: now, seen: store.changes.count)
     }
 
     /// Looks each second whether all is as it should be, and stays so.
     private func watch(since start: Moment, calm: Moment, seen: Int) {
         after(.seconds(1)) { [unowned self] in
-            let trouble = convergence.divergence(self)
+            let trouble = transfer == nil ? convergence.divergence(self) : transfer?.divergence
             let isCalm = trouble == nil && checker.isQuiet(self, since: seen)
             let calm = isCalm ? calm : now
-            if now.since(calm) >= Limits.rest {
+            if now.since(calm) >= Limits.rest || transfer != nil && trouble == nil {
                 counters.convergenceTime = calm.since(start)
                 isOver = true
             } else if now.since(start) > Limits.convergence {

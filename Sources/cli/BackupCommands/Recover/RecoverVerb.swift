@@ -23,7 +23,8 @@ package struct ClusterRecoverVerb: Verb {
                 If none has survived, boot blank machines with member.yaml at the members' \
                 addresses, and pass --backup. The command says what will be lost, and asks. It then \
                 waits until all members that respond have joined, for up to --timeout (10m by \
-                default).
+                default). With --backup, it goes on as 'martlet volume restore --lost' does, and \
+                brings back the pushed images and the volumes of lost machines.
 
                 The members do the work themselves. If the command is interrupted, run it again to \
                 see the end. No data directory is deleted, and workers and their units keep \
@@ -90,7 +91,8 @@ package struct ClusterRecoverVerb: Verb {
             case .done(let members, let missing):
                 let finish = RecoverRequest(action: .recoverFinish, recovery: plan.record)
                 if (try? client.send(finish, to: plan.machine.address)) != nil {
-                    return report(members, missing, session)
+                    report(members, missing, session)
+                    return try restoreData(members, session)
                 }
             }
             guard session.loop.now < deadline else {
@@ -99,6 +101,19 @@ package struct ClusterRecoverVerb: Verb {
                         + "command again to follow it")
             }
             _ = session.loop.run(for: Limits.surveyPause) { false }
+        }
+    }
+
+    /// A cluster that is overwritten has lost no machine.
+    private func restoreData(_ members: [String], _ session: CommandContext) throws(CommandError) {
+        guard backup != nil, !overwrite, let dir else { return }
+        do throws(CommandError) {
+            try DataRecovery(session: session, members: members).perform(
+                try ClusterDirectory(dir), isAgreed: yes)
+        } catch {
+            throw .failed(
+                "the store is recovered, but not all data: \(error.message). To go on, run 'martlet volume restore --lost'"
+            )
         }
     }
 

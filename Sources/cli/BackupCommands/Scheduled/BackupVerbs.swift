@@ -94,7 +94,9 @@ package struct BackupCreateVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "create", "Have a member take a backup now, and send it to the target.",
-            more: "Needs the permission for 'martlet machine shell'.")
+            more:
+                "It is of the store; see also 'martlet volume backup'. Needs the permission for 'martlet machine shell'."
+        )
     }
     @Option(help: "The member's machine. Default: the first that is online.")
     package var machine: String?
@@ -220,6 +222,10 @@ package struct BackupRunVerb: Verb {
     package var caKey = CAKey.machineDirectory + "/ca.key"
     @Option(help: "The name to record the result under. Default: the host name.")
     package var machine: String?
+    @Flag(help: "Back up the volumes and the pushed images instead of the store.") package
+        var volumes = false
+    /// The ID of the one set of volumes that `volume backup` asks for.
+    @Option(help: .private) package var only: String?
     /// Only checks that this directory can be a target; `backup target set` asks each member to.
     @Option(help: .private) package var checkTarget: String?
     @OptionGroup package var globalOptions: GlobalOptions
@@ -227,6 +233,7 @@ package struct BackupRunVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         if let checkTarget { return try BackupTargetSetVerb.check(.directory(checkTarget)) }
+        if volumes { return try backUpVolumes(session) }
         var run = try BackupRun(
             session, machine: machine ?? ThisMachine.name, directory: directory, caKey: caKey)
         try run.perform(isForced: now)
@@ -237,6 +244,17 @@ package struct BackupRunVerb: Verb {
         ])
         if session.isJSON || run.taken != nil || run.sentTo != nil {
             session.print(result, or: Self.summary(result))
+        }
+        guard run.failures.isEmpty else { throw .failed(run.failures.joined(separator: "; ")) }
+    }
+
+    private func backUpVolumes(_ session: CommandContext) throws(CommandError) {
+        var run = VolumeBackupRun(session, caKey: caKey, isForced: now)
+        try run.perform(on: machine ?? ThisMachine.name, only: only)
+        if session.isJSON || !run.taken.isEmpty {
+            session.print(
+                JSON(["taken": .strings(run.taken)]),
+                or: "backed up \(run.taken.joined(separator: ", "))".printable)
         }
         guard run.failures.isEmpty else { throw .failed(run.failures.joined(separator: "; ")) }
     }

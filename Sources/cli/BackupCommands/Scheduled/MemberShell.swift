@@ -22,11 +22,15 @@ extension MachineShell {
 
     /// Returns what `martlet backup run --json` prints there, or nil if the member's release has no
     /// such command. Without HOME it reads the machine's config file, and not one of root's own.
-    func runBackup(_ options: [String]) throws(CommandError) -> JSON? {
+    func runBackup(_ options: [String], silence: Instant.Span = .seconds(1_800))
+        throws(CommandError) -> JSON?
+    {
         var output: [UInt8] = []
-        let exit = try run(["env", "-u", "HOME", "martlet", "backup", "run", "--json"] + options) {
+        let exit = try run(
+            ["env", "-u", "HOME", "martlet", "backup", "run", "--json"] + options, silence: silence
+        ) {
             output += $0
-            return output.count <= Limits.remoteErrors
+            return output.count <= Limits.remoteResult
         }
         if exit.code == 2 { return nil }
         guard exit.code == 0 else { throw .failed("on '\(machine)': \(exit.message)") }

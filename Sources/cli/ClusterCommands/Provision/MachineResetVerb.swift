@@ -42,6 +42,7 @@ package struct MachineResetVerb: Verb {
             "With --local, make a copy of another machine a new one with this name.",
             valueName: "name"))
     package var newName: String?
+    @Flag(help: "Go on even if it has the only copy of a volume.") package var force = false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -69,7 +70,7 @@ package struct MachineResetVerb: Verb {
     }
 
     private func reset(_ name: String, _ session: CommandContext) throws(CommandError) {
-        let view = try session.clusterSnapshot(of: nil)
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
         let machine = try session.resolveMachine(name, view)
         guard view.machines[machine] != nil else {
             throw .failed(
@@ -82,6 +83,7 @@ package struct MachineResetVerb: Verb {
                 "cannot reset '\(machine)': it is the only member, and all data would be lost. Run this on it with --local"
             )
         }
+        if !force { try session.refuseToDropVolumes(of: machine, view, "reset") }
         try session.confirm(
             yes,
             "remove '\(machine.printable)' from the cluster, delete its store data and reboot it")

@@ -8,6 +8,7 @@ internal import Placement
 internal import Plans
 internal import Records
 internal import UnitFiles
+internal import VolumeControl
 internal import Wire
 
 package struct MachineDrainVerb: Verb {
@@ -28,9 +29,13 @@ package struct MachineDrainVerb: Verb {
                 command waits until no units are left to move, for at most --timeout (default: \
                 10m), and names each unit that cannot move. It fails at once if only units with \
                 data or with MachineID= are left.
+
+                With --move-volumes, the units with volumes move too, as with 'martlet volume move', \
+                and other machines take over the standby copies. That has no default timeout.
                 """)
     }
     @Argument(help: "The name of the machine, or a prefix of its id.") package var machine: String
+    @Flag(help: "Move its volumes too, to empty it for good.") package var moveVolumes = false
     @Flag(help: "Do not wait for the drain to finish.") package var noBlock = false
     @Flag(help: "Only print where each unit would move, or why it cannot.") package var dryRun =
         false
@@ -55,19 +60,26 @@ package struct MachineDrainVerb: Verb {
         let drain = try planned { () throws(PlanRefusal) in
             try Drain(machine, view, hasDeadline: end != nil)
         }
-        if dryRun { return try printDryRun(machine, drain.moves, session) }
+        let moves =
+            moveVolumes ? drain.moves.map(MachineVolumes(on: machine, view).following) : drain.moves
+        if dryRun { return try printDryRun(machine, moves, session) }
+        let volumes = moveVolumes ? VolumeDrain(machine: machine, session: session) : nil
+        try volumes?.forgetFailures(view)
         try session.updateMachines([machine], "is draining") {
             $0.cordoned = true
             $0.draining = true
+            $0.movesVolumes = moveVolumes
             $0.deadline = end?.nanoseconds ?? 0
         }
         for unit in drain.pinned {
             session.note("'\(unit)' cannot move: MachineID= pins it to '\(machine)'")
         }
-        for case .staysWithData(let unit, let volume) in drain.moves ?? [] {
+        for case .staysWithData(let unit, let volume) in moves ?? [] {
             session.note("'\(unit)' cannot move: \(reason(volume, on: machine))".printable)
         }
-        if !noBlock { try wait(for: drain, of: machine, session) }
+        guard !noBlock else { return }
+        try volumes?.wait()
+        try wait(for: drain, of: machine, session)
     }
 
     private func reason(_ volume: UnitVolume, on machine: String) -> String {
@@ -107,7 +119,7 @@ package struct MachineDrainVerb: Verb {
         case .stuck(let left, let byMachineID):
             throw .failed(
                 "'\(machine)' still runs \(Formatting.names(left)), pinned there "
-                    + (byMachineID ? "with MachineID=. " : "by data. ")
+                    + (byMachineID ? "with MachineID=. " : "by data, which --move-volumes moves. ")
                     + "Use 'martlet unit unload', or drain with --deadline to stop such units")
         }
     }

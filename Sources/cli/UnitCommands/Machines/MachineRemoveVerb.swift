@@ -25,6 +25,7 @@ package struct MachineRemoveVerb: Verb {
                 """)
     }
     @Argument(help: "The name of the machine.") package var machine: String
+    @Flag(help: "Go on even if it has the only copy of a volume.") package var force = false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -37,6 +38,7 @@ package struct MachineRemoveVerb: Verb {
             "cannot remove '\(machine)': it is online. Drain it and shut it down, or use 'martlet machine reset'"
         )
         guard view.machines[machine] == nil else { throw online }
+        if !force { try session.refuseToDropVolumes(of: machine, view, "remove") }
         let member = (try? session.members())?.members.first { $0.name == machine }
         let isServing = member.map(session.answers) ?? false
         let more = member == nil || isServing ? "" : " and its store member"
@@ -44,7 +46,8 @@ package struct MachineRemoveVerb: Verb {
             guard let binding = VolumeBinding(record) else { continue }
             session.note(
                 ("warning: '\(record.unit)' has its data on '\(machine)', and cannot start until you "
-                    + "run '\(binding.abandonCommand)'").printable)
+                    + "promote a standby copy, restore a backup, or run '\(binding.abandonCommand)'")
+                    .printable)
         }
         try session.confirm(yes, "remove the machine '\(TerminalText.escape(machine))'\(more)")
         if let member, !isServing { try session.remove(member) }

@@ -170,6 +170,7 @@ package struct MachineUncordonVerb: Verb {
         try session.updateMachines(machines, "uncordoned") {
             $0.cordoned = false
             $0.draining = false
+            $0.movesVolumes = false
             $0.deadline = 0
         }
     }

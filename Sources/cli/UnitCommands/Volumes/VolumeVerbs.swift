@@ -11,16 +11,6 @@ internal import UnitFiles
 internal import Volumes
 internal import Wire
 
-package struct VolumeNoun: ParsableCommand {
-    package static var configuration: CommandConfiguration {
-        noun(
-            "volume", "Show where units keep their data, or give that data up.",
-            [VolumeListVerb.self, VolumeAbandonVerb.self])
-    }
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-}
-
 package struct VolumeListVerb: Verb {
     package static let examples = [
         Example("List the volumes and their machines", "martlet volume list")
@@ -31,8 +21,9 @@ package struct VolumeListVerb: Verb {
             more: """
                 A unit with a named volume, a StateDirectory= or Sticky=yes starts only on the \
                 machine that has its data. Each copy has a row: 'current' is the one in use, \
-                'diverged' has the same name and other data, and 'abandoned' was given up and is \
-                still on its machine.
+                'diverged' has the same name and other data, 'abandoned' was given up and is still \
+                on its machine, 'standby' follows the current one, and 'previous' is what a move \
+                has left behind until the units are healthy.
                 """, aliases: ["ls"])
     }
     @OptionGroup package var globalOptions: GlobalOptions
@@ -43,15 +34,21 @@ package struct VolumeListVerb: Verb {
             ClusterReader(RecordKind.scheduling + [.volumes], in: session.namespace),
             "read the volumes"
         ).view
-        let copies = VolumeList(state.volumes ?? [], machines: state.machines).copies
-        var table = Table(["NAME", "MACHINE", "SIZE", "STATE", "UNITS"])
+        let copies = VolumeList(
+            state.volumes ?? [], machines: state.machines, transfers: state.volumeTransfers
+        ).copies
+        let hasNotes = copies.contains { !$0.note.isEmpty }
+        var table = Table(
+            ["NAME", "MACHINE", "SIZE", "STATE", "UNITS"] + (hasNotes ? ["NOTE"] : []))
         for copy in copies {
-            table.add([
-                copy.volume.fullName(in: copy.namespace),
-                copy.machine + (copy.isOnline ? "" : " (offline)"),
-                copy.size ?? (copy.isMissing ? "not found" : "-"),
-                copy.state.rawValue, copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
-            ])
+            table.add(
+                [
+                    copy.volume.fullName(in: copy.namespace),
+                    copy.machine + (copy.isOnline ? "" : " (offline)"),
+                    copy.size ?? (copy.isMissing ? "not found" : "-"),
+                    copy.state.rawValue,
+                    copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
+                ] + (hasNotes ? [copy.note] : []))
         }
         session.print(
             .array(copies.map(\.json)), or: copies.isEmpty ? "no volumes found" : table.text)
@@ -64,6 +61,22 @@ package struct VolumeListVerb: Verb {
 }
 
 extension VolumeList.Copy {
+    fileprivate var note: String {
+        let age = kept.map { Formatting.age(of: $0.time / 1_000_000_000) }
+        let share = operation?.progress.flatMap {
+            operation?.phase == .copying && $0.totalBytes >= 100
+                ? " (\(min(100, $0.doneBytes / ($0.totalBytes / 100))) %)" : nil
+        }
+        let notes = [
+            age.map { state == .standby ? "\($0) old" : "replaced \($0) ago" }, kept?.failure,
+            operation.map {
+                ($0.kind == .replicate ? "standby: " : "") + $0.activity + (share ?? "")
+            },
+            backup.map { "backup \(Formatting.age(of: $0.time)) old" },
+        ]
+        return notes.compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: "; ")
+    }
+
     fileprivate var size: String? { usage.map { Formatting.size(Int64(clamping: $0.size)) } }
 }
 
@@ -140,11 +153,12 @@ package struct VolumeAbandonVerb: Verb {
         let isLimited = try !session.mayRead(SystemKeys.volumes, "read the volumes")
         var state = try session.clusterSnapshot(of: scope)
         let volumes = ClusterReader([.volumes], in: isLimited ? scope : nil)
-        state.volumes = try session.read(volumes, "read the volumes").view.volumes
+        let read = try session.read(volumes, "read the volumes").view
+        state.volumes = read.volumes
         do throws(Abandonment.Refusal) {
             let change = try Abandonment(
                 request, records: state.volumes ?? [], machines: state.machines,
-                files: state.desiredStates.mapValues(\.text))
+                files: state.desiredStates.mapValues(\.text), copies: read.volumeTransfers.copies)
             return (change, state)
         } catch {
             throw .failed("cannot abandon '\(name)': \(explain(error))".printable)
@@ -160,6 +174,8 @@ package struct VolumeAbandonVerb: Verb {
         case .replacementHasNoCopy:
             "'\(use ?? "")' has not reported a copy of it. A new one is listed within 30 s; to "
                 + "start empty, leave out --use"
+        case .replacementIsAside:
+            "that copy is set aside. Run 'martlet volume promote \(name) --from \(use ?? "")'"
         case .replacementIsForeign(let namespace):
             "the copy on '\(use ?? "")' belongs to "
                 + (namespace.isEmpty ? "the default namespace" : "the namespace '\(namespace)'")

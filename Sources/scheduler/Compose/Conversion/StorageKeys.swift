@@ -63,6 +63,9 @@ extension ServiceConverter {
 
     private func prepare(_ volume: String, _ definition: Node) throws {
         ignore(["labels"], of: definition, "volumes have no labels")
+        for option in try MartletOptions(ofVolume: definition["x-martlet"]).options {
+            unit.add(option.section, option.key, option.value, at: option.place, isStrict: true)
+        }
         if try definition.isExternal() {
             guard !externalVolumes.contains(volume) else { return }
             externalVolumes.append(volume)

@@ -30,6 +30,7 @@ package struct Agent: Core {
     var up: Set<String> = []
     /// The assignments have been read from the store, or the wait for them has timed out.
     var hasAssignments = false
+    var hasReadAssignments = false
     var nextPlan = Instant.never
     var effects: [Effect] = []
     private(set) var record: MachineRecord

@@ -31,6 +31,10 @@ extension Agent {
     mutating func prepareStart(_ kind: SystemdJob.Kind, _ unit: String, at now: Instant) {
         let secrets = reconciler.runtimeOptions(of: unit)?.secrets ?? []
         jobs.forget(unit)
+        guard hasReadAssignments || reconciler.runtimeOptions(of: unit)?.hasStandby != true else {
+            return failStart(
+                unit, "waiting for the store: its standby copy may have been promoted", at: now)
+        }
         continueStart(unit, UnitJobs.PendingStart(kind: kind, secrets: secrets[...]), at: now)
     }
 

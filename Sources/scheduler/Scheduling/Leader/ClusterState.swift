@@ -3,6 +3,7 @@ internal import ClusterModel
 internal import Placement
 internal import Records
 internal import UnitFiles
+internal import Volumes
 internal import Wire
 
 /// What a leader has read from the store. It is replaced as a whole whenever it may be wrong.
@@ -18,6 +19,10 @@ struct ClusterState {
     private var marks: [String: MachineMark] = [:]
     /// The modification revision of each machine's mark.
     private(set) var markRevisions: [String: Int64] = [:]
+    private var transfers = VolumeTransfers()
+    private var hasNewTransfers = false
+    /// It fails once a move has held a unit, or taken its data elsewhere, unknown to this state.
+    private(set) var volumeCondition = Compare(target: .mod, key: SystemKeys.volumeRevision)
 
     init(machine: String, seed: UInt64, isBalancing: Bool) {
         controller = Controller(seed: seed, isBalancing: isBalancing)
@@ -70,8 +75,21 @@ struct ClusterState {
         case .volume(let record, let isStored)?:
             guard let binding = VolumeBinding(record) else { return }
             controller.set(binding, isStored: isStored)
+        case .volumeTransfer(let key, let value)?:
+            if key == volumeCondition.key {
+                volumeCondition.number = isStored ? pair.modRevision : 0
+            }
+            transfers.apply(key, value)
+            hasNewTransfers = true
         default: break
         }
+    }
+
+    mutating func plan(at time: Time) -> [Controller.Decision] {
+        if exchange(&hasNewTransfers, with: false) {
+            controller.reboots.volumeWaits = transfers.rebootWaits
+        }
+        return controller.plan(at: time.now, clock: time.clock)
     }
 
     mutating func setMachine(_ name: String, _ record: MachineRecord?, at now: Instant) {

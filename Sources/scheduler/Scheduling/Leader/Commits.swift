@@ -33,16 +33,16 @@ extension Dispatcher {
 
     mutating func plan(at time: Time) {
         guard let leadership else { return }
-        let decisions = state.controller.plan(at: time.now, clock: time.clock)
+        let decisions = state.plan(at: time)
         nextPlan = state.controller.due
         effects.append(.planned(decisions))
         log(decisions)
         for decision in decisions { prepare(decision) }
-        let marks = state.markRevisions
+        let (marks, conditions) = (state.markRevisions, [leadership, state.volumeCondition])
         let batches = Batch.batches(decisions, at: time.wall) { machine, unit in
             state.controller.placement.requiredID(of: machine, for: unit)
         }
-        commits.queue = ArraySlice(batches.map { $0.request([leadership], marks: marks) })
+        commits.queue = ArraySlice(batches.map { $0.request(conditions, marks: marks) })
         commitNext()
         state.auditor.start(at: time.now)
     }
@@ -80,14 +80,15 @@ extension Dispatcher {
         nextPlan = .zero
     }
 
-    /// A comparison has failed: another scheduler leads, or a machine's mark has changed.
+    /// A comparison has failed: another scheduler leads, or a machine's mark or a volume has changed.
     mutating func handleConflict(_ reply: StoreReply, at now: Instant) {
         if case .pairs(let pairs) = reply, pairs.first?.createRevision != leadership?.number {
             return stepDown("this scheduler no longer holds the election key", at: now)
         }
         effects.log(
             .info,
-            "assignments conflict with a concurrent change to a machine; reloading cluster state")
+            "assignments conflict with a concurrent change to a machine or a volume; reloading cluster state"
+        )
         reload()
     }
 

@@ -12,6 +12,7 @@ import Wire
 final class AgentShell {
     var onAdmission: (Admission) -> Void = { _ in }
     let blobs: BlobStore
+    let volumes: VolumeShell
     private var options: Options
     private let log: Log
     private let installer: UnitInstaller
@@ -59,6 +60,7 @@ final class AgentShell {
             runner.send(.load($0))
         }
         volumeSampler = VolumeSampler(on: loop, options) { runner.send(.volumes($0)) }
+        volumes = VolumeShell(client, options, volumeSampler, images, log)
         healthSampler = HealthSampler(client, keyring, dataDirectory: options.data) {
             runner.send(.machineHealth($0))
         }
@@ -108,7 +110,9 @@ final class AgentShell {
         switch effect {
         case .store(let effect): store.perform(effect)
         case .publish(let key, let value): records.set(key, value)
-        case .startPublishing: records.resume()
+        case .startPublishing:
+            records.resume()
+            volumes.start()
         case .bus(let effect): bus.perform(effect)
         case .image(let effect): images.perform(effect)
         case .file(let operation): runner.send(.file(operation, perform(operation)))
@@ -138,8 +142,14 @@ final class AgentShell {
 
     private func perform(_ operation: FileOperation) -> FileResult {
         memoryTrimmer.postpone()
-        if case .install(let unit, let text) = operation { volumeSampler.track(unit, text: text) }
-        if case .remove(let unit) = operation { volumeSampler.track(unit, text: nil) }
+        if case .install(let unit, let text) = operation {
+            volumeSampler.track(unit, text: text)
+            let used = volumeSampler.volumes[unit] ?? []
+            if let reason = volumes.departures.obstacle(to: unit, using: used) {
+                return .failed(reason)
+            }
+        }
+        if case .save(let unit, nil) = operation { volumeSampler.track(unit, text: nil) }
         do {
             return .done(try installer.perform(operation, options))
         } catch {
@@ -161,6 +171,7 @@ final class AgentShell {
         bus.perform(.disconnect)
         images.close()
         blobs.close()
+        volumes.close()
         records.close()
         healthChecker.close()
         loadSampler.close()

@@ -47,26 +47,44 @@ final class ImageShell {
     private func pull(_ image: String, for unit: String) {
         let name = ImageShell.transientName()
         pulls[unit] = name
+        fetch(image, for: unit, as: name, while: { [weak self] in self?.pulls[unit] == name }) {
+            [weak self] in self?.finish(unit, $0)
+        }
+    }
+
+    /// Pulls the image of a unit that is about to come here. `then` gets the reason for a failure.
+    func prefetch(_ image: String, for unit: String, then: @escaping (String?) -> Void) {
+        fetch(image, for: unit, as: ImageShell.transientName(), while: { true }) {
+            if case .pullFailed(_, let reason) = $0 { then(reason) } else { then(nil) }
+        }
+    }
+
+    private func fetch(
+        _ image: String, for unit: String, as name: String, while isWanted: @escaping () -> Bool,
+        then: @escaping (ImageEvent) -> Void
+    ) {
         pushed.supply(image, for: unit, podman: podman) { [weak self] outcome in
-            guard let self, pulls[unit] == name else { return }
+            guard let self, isWanted() else { return }
             switch outcome {
-            case .loaded(let digest): finish(unit, .pulled(for: unit, digest: digest))
-            case .failed(let reason): finish(unit, .pullFailed(for: unit, reason))
-            case .notPushed: pullFromRegistry(image, for: unit, as: name)
+            case .loaded(let digest): then(.pulled(for: unit, digest: digest))
+            case .failed(let reason): then(.pullFailed(for: unit, reason))
+            case .notPushed:
+                pullFromRegistry(image, for: unit, as: name) { if isWanted() { then($0) } }
             }
         }
     }
 
-    private func pullFromRegistry(_ image: String, for unit: String, as name: String) {
+    private func pullFromRegistry(
+        _ image: String, for unit: String, as name: String, then: @escaping (ImageEvent) -> Void
+    ) {
         let words =
             isUser ? [ContainerPaths.podman, "pull", "--quiet"] : [ContainerPaths.helper, "pull"]
-        run(words + [image], as: name) { [weak self] done in
-            guard let self, pulls[unit] == name else { return }
+        run(words + [image], as: name) { done in
             guard done.status == 0 else {
-                return finish(unit, .pullFailed(for: unit, done.containerFailure))
+                return then(.pullFailed(for: unit, done.containerFailure))
             }
             let digest = String(done.output.prefix { !$0.isNewline })
-            finish(unit, .pulled(for: unit, digest: ImageReference.isDigest(digest) ? digest : nil))
+            then(.pulled(for: unit, digest: ImageReference.isDigest(digest) ? digest : nil))
         }
     }
 

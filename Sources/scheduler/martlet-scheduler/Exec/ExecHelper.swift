@@ -1,4 +1,5 @@
 import CLinux
+import Daemon
 import Glibc
 
 /// Executes a command inside a unit: in its cgroup and namespaces, as its user, with its
@@ -39,7 +40,7 @@ struct ExecHelper {
             return ExecTarget.printError("cannot switch to the unit's user", 126)
         }
         adoptEnvironment(environment)
-        unsafe ExecTarget.withStrings(target.command) { unsafe _ = execvp($0[0]!, $0) }
+        unsafe ProcessFacts.withStrings(target.command) { unsafe _ = execvp($0[0]!, $0) }
         return ExecTarget.printError(
             "cannot run '\(target.command[0])'", errno == ENOENT ? 127 : 126)
     }

@@ -1,4 +1,5 @@
 import CLinux
+import Daemon
 @unsafe @preconcurrency import Glibc
 
 /// Supervises the command of one exec session. systemd runs it as a transient unit.
@@ -76,7 +77,7 @@ struct ExecSupervisor {
             &usual, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
         defer { unsafe _ = posix_spawnattr_destroy(&usual) }
         var child: pid_t = 0
-        let status = unsafe ExecTarget.withStrings(words) { words in
+        let status = unsafe ProcessFacts.withStrings(words) { words in
             unsafe posix_spawnp(&child, words[0]!, nil, &usual, words, environ)
         }
         errno = status

@@ -136,12 +136,4 @@ struct ExecTarget {
         unsafe _ = Glibc.write(2, line, line.count)
         return code
     }
-
-    static func withStrings<Value>(
-        _ words: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> Value
-    ) -> Value {
-        var strings = unsafe words.map { unsafe strdup($0) } + [nil]
-        defer { for index in unsafe strings.indices { unsafe free(strings[index]) } }
-        return unsafe strings.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!) }
-    }
 }

@@ -18,6 +18,7 @@ final class MachineServer {
     var isRefused = false
     /// Nil on a machine that runs no units.
     var blobs: BlobServer?
+    var volumes: VolumeShell?
     private let client: Client
     private let options: Options
     private let log: Log
@@ -176,6 +177,9 @@ final class MachineServer {
     private func open(
         _ request: MachineCallRequest, _ connection: Connection, _ number: UInt32
     ) {
+        guard !request.key.starts(with: SystemKeys.volumeTasks) else {
+            return receiveVolume(request, addSession(connection, number, .machineCall, "volume"))
+        }
         guard let ticket = Ticket(key: request.key), ticket.machine == options.machine else {
             return rejectSession(
                 connection, number, .invalidArgument,
@@ -200,6 +204,14 @@ final class MachineServer {
                 redeem(pair, callTicket, ticket, session, request.window)
             }
         }
+    }
+
+    private func receiveVolume(_ request: MachineCallRequest, _ session: ExecSession) {
+        guard let command = volumes?.receiver(for: request, session) else {
+            return session.fail(.notPermitted, "'\(options.machine)' expects no such copy")
+        }
+        runner.run(
+            CallTicket(arguments: command), beside: nil, .onHost, Hex.id(Loop.seed()), session, nil)
     }
 
     private func rejectSession(

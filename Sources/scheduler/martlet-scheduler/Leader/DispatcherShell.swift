@@ -21,6 +21,7 @@ final class DispatcherShell {
     private let plans: [PlanWriter]
     private let projects: ProjectDriver
     private let images: ImageCollector
+    private let volumes: VolumeDriver
     private let log: Log
     private var onStopped: (() -> Void)?
 
@@ -32,10 +33,13 @@ final class DispatcherShell {
         prober = ReachabilityProber(client)
         timeline = TimelineWriter(client) { [runner] in runner.core.isLeading }
         mirror = ClusterMirror(client, RecordKind.allCases)
-        plans = [PlanWriter.Plan.network, .ingress(leader: options.machine)].map {
-            [mirror, runner] in
-            PlanWriter($0, client, mirror, log) { runner.core.isLeading }
-        }
+        volumes = VolumeDriver(client, mirror, log) { [runner] in runner.core.leadership }
+        plans =
+            [volumes.writer]
+            + [PlanWriter.Plan.network, .ingress(leader: options.machine)].map {
+                [mirror, runner] in
+                PlanWriter($0, client, mirror, log) { runner.core.isLeading }
+            }
         projects = ProjectDriver(client, mirror, log) { [runner] in runner.core.leadership }
         images = ImageCollector(client, mirror, log) { [runner] in runner.core.isLeading }
         mirror.onNotice = { [timeline, weak images, plans, weak projects] in
@@ -91,6 +95,7 @@ final class DispatcherShell {
         for plan in plans { plan.close() }
         rollouts.close()
         projects.close()
+        volumes.close()
         onStopped = then
         runner.send(.stop)
     }

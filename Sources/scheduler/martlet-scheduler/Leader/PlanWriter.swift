@@ -15,6 +15,8 @@ final class PlanWriter {
         let subject: String
         let depends: (_ key: [UInt8], ClusterView) -> Bool
         let transaction: (ClusterView, Instant) -> TxnRequest?
+        /// The time until the next pass without an event, for what expires or becomes due.
+        var review: (ClusterView) -> Instant.Span = { _ in .seconds(60) }
 
         static var network: Plan {
             var allocator = NetworkAllocator()
@@ -46,8 +48,6 @@ final class PlanWriter {
 
     private static let shortestDelay = Instant.Span.milliseconds(20)
     private static let retry = Instant.Span.seconds(1)
-    /// Unused addresses expire without an event.
-    private static let review = Instant.Span.seconds(60)
 
     init(
         _ plan: Plan, _ client: Client, _ mirror: ClusterMirror, _ log: Log,
@@ -79,12 +79,13 @@ final class PlanWriter {
 
     private func write() {
         isScheduled = false
-        guard isLeading(), mirror.staleness == nil, !isWriting else { return }
+        guard isLeading(), !isWriting else { return }
+        guard mirror.staleness == nil else { return timer?.start(after: PlanWriter.retry) ?? () }
         let began = Loop.clock
         let request = plan.transaction(mirror.view, began)
         let took = Loop.clock.since(began).nanoseconds
         delay = max(PlanWriter.shortestDelay, Instant.Span(nanoseconds: took * 10))
-        timer?.start(after: PlanWriter.review)
+        timer?.start(after: max(delay, plan.review(mirror.view)))
         guard let request else { return }
         isWriting = true
         client.transact(request, CallPolicy(mayRepeat: true)) { [weak self] in self?.finish($0) }

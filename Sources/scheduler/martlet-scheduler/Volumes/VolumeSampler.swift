@@ -18,7 +18,7 @@ final class VolumeSampler {
     /// have left.
     private let namesFile: String
     private var savedNames: [String]
-    private var volumes: [String: [UnitVolume]] = [:]
+    private(set) var volumes: [String: [UnitVolume]] = [:]
     private var survey = VolumeSurvey()
     private var timer: Timer?
     private var isMeasuring = false
@@ -50,8 +50,14 @@ final class VolumeSampler {
         volumes[unit] = found.isEmpty ? nil : found
     }
 
-    func stateChanged(of unit: String) {
-        guard volumes[unit] != nil, !hasChanged else { return }
+    func user(of volume: UnitVolume) -> String? {
+        volumes.filter { $0.value.contains(volume) }.keys.min()
+    }
+
+    func stateChanged(of unit: String) { if volumes[unit] != nil { measureSoon() } }
+
+    func measureSoon() {
+        guard !hasChanged else { return }
         hasChanged = true
         if !isMeasuring { timer?.start(after: survey.pause(afterChange: true)) }
     }

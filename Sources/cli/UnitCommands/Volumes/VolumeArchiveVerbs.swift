@@ -1,0 +1,136 @@
+package import ArgumentParser
+internal import Base
+internal import ClusterModel
+package import ClusterQueries
+package import CommandBase
+internal import VolumeControl
+internal import Volumes
+internal import Wire
+
+package struct VolumeExportVerb: Verb {
+    package static let examples = [
+        Example(
+            "Save a volume while its database runs",
+            "martlet volume export pgdata --output pgdata.tar"),
+        Example("Write the archive to standard output", "martlet volume export pgdata"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "export", "Write a volume as a tar archive.",
+            more: """
+                The archive has the volume as a power cut could have left it. Its machine first makes \
+                a temporary copy, which needs the space, and freezes the units for the end of that. \
+                Needs the permission for 'martlet machine shell'.
+                """)
+    }
+
+    @OptionGroup package var volume: VolumeChoice
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp("The file to write. Default: standard output.", valueName: "file"))
+    package var output: String?
+    @OptionGroup package var globalOptions: GlobalOptions
+
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        guard let output, output != "-" else {
+            guard !session.terminal.out.isTerminal, !session.isJSON else {
+                throw .usage(
+                    "refusing to write an archive to a terminal, or as JSON. Use --output or a pipe"
+                )
+            }
+            _ = try export(to: "standard output", session, session.terminal.out.write)
+            return
+        }
+        guard !Descriptor.exists(output) else { throw .failed("'\(output)' already exists") }
+        let file = try Descriptor.create(output + ".partial")
+        defer { Descriptor.remove(output + ".partial") }
+        let size = try export(to: "'\(output)'", session) { Descriptor.write($0, to: file) }
+        try Descriptor.finish(file, output + ".partial", as: output)
+        session.print(
+            JSON(["file": .string(output), "bytes": .integer(size)]),
+            or: "wrote '\(output)' (\(Formatting.size(size)))")
+    }
+
+    private func export(
+        to name: String, _ session: CommandContext, _ write: @escaping ([UInt8]) -> String?
+    ) throws(CommandError) -> Int64 {
+        let client = try VolumeClient(session, for: volume.name)
+        let request = try client.request(volume.name, on: volume.machine)
+        try CommandError.mapping(request.checkOnline("export"))
+        var size: Int64 = 0
+        let (blocking, group) = (BlockingCalls(session), request.group)
+        let bar = ProgressReporter(session, "exporting", unit: .bytes) { (size, nil, 0) }
+        defer { bar.end() }
+        try client.export(request.single, from: group.machine, pause: group.exportPause) {
+            bytes throws(CommandError) in
+            if let reason = try blocking.run({ write(bytes) }) {
+                throw reason.isEmpty
+                    ? CommandError(.silent, "") : .failed("cannot write to \(name): \(reason)")
+            }
+            size += Int64(bytes.count)
+        }
+        guard size > 0 else {
+            throw .failed("'\(volume.name)' does not exist on '\(group.machine)' yet".printable)
+        }
+        return size
+    }
+}
+
+package struct VolumeImportVerb: Verb {
+    package static let examples = [
+        Example("Replace a volume's content", "martlet volume import pgdata pgdata.tar"),
+        Example("Read the archive from standard input", "martlet volume import pgdata --yes"),
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "import", "Replace a volume's content with that of a tar archive.",
+            more: """
+                The archive is unpacked and checked beside the volume. Only then do the units restart \
+                on it, and what they had is set aside as 'diverged'. To fill a new volume, run \
+                'martlet unit load' first. Needs the permission for 'martlet machine shell'.
+                """)
+    }
+
+    @OptionGroup package var volume: VolumeChoice
+    @Argument(help: "An uncompressed tar archive. Default: standard input.") package var file:
+        String?
+    @Flag(help: "Accept devices, and symbolic links that lead out of the volume.") package
+        var trust = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var globalOptions: GlobalOptions
+
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let path = file == "-" ? nil : file
+        guard path != nil || !session.terminal.inputIsTerminal else {
+            throw .usage("name an archive, or pipe one in")
+        }
+        let input = try path.map(Descriptor.openToRead) ?? session.terminal.input
+        let client = try VolumeClient(session, for: volume.name)
+        let request = try client.request(volume.name, on: volume.machine)
+        let draft = try CommandError.mapping(request.restore([request.volume]))
+        let names = draft.contents.names
+        if let warning = request.fencingWarning { session.note(warning.printable) }
+        try session.confirm(
+            yes,
+            "replace the content of \(names), and restart its units on '\(draft.target)'".printable)
+        let blocking = BlockingCalls(session)
+        var isEmpty = true
+        let operation = try client.stage(draft, isTrusted: trust) { _ throws(CommandError) in
+            switch try blocking.run({ Descriptor.read(from: input, limit: 1 << 20) }) {
+            case .failure(let reason): throw .failed("cannot read the archive: \(reason.message)")
+            case .success(let bytes):
+                guard !exchange(&isEmpty, with: false) || !bytes.isEmpty else {
+                    throw .failed("the archive is empty")
+                }
+                return bytes
+            }
+        }
+        try client.carryOut(
+            operation, "import an archive into \(names)",
+            done: "imported the archive into \(names) on '\(draft.target)'")
+    }
+}

@@ -1,0 +1,63 @@
+internal import ClusterModel
+internal import Placement
+internal import Records
+internal import VolumeControl
+internal import Volumes
+internal import Wire
+
+/// Follows the volumes with a standby copy through the waves of a rollout.
+struct PlannedSwitches {
+    private struct Pair {
+        var bindings: [VolumeBinding]
+        var units: [String]
+        var machine: String
+        var standby: String
+    }
+
+    private var pairs: [Pair] = []
+
+    init() {}
+
+    init(_ view: ClusterView) {
+        guard !view.volumeTransfers.copies.isEmpty else { return }
+        pairs = view.volumeGroups.compactMap { group in
+            guard
+                let copy = view.volumeTransfers.copies(of: group.data).first(where: {
+                    $0.role == .standby
+                }),
+                group.anchor == nil
+            else { return nil }
+            return Pair(
+                bindings: group.records.compactMap(VolumeBinding.init),
+                units: view.runningUnits(of: group),
+                machine: group.machine, standby: copy.machine)
+        }
+    }
+
+    /// Whether the machine has one copy of a volume, and one of the others has the second.
+    func pairs(_ machine: String, with others: Set<String>) -> Bool {
+        pairs.contains {
+            $0.machine == machine && others.contains($0.standby)
+                || $0.standby == machine && others.contains($0.machine)
+        }
+    }
+
+    /// Returns the units that switch away from the machine, which then has their standby copy.
+    mutating func leave(_ machine: String, in rehearsal: inout Rehearsal) -> [(
+        unit: String, to: String
+    )] {
+        var switches: [(unit: String, to: String)] = []
+        for (index, pair) in pairs.enumerated() where pair.machine == machine && !pair.units.isEmpty
+        {
+            var trial = rehearsal
+            guard trial.move(pair.bindings, to: pair.standby) == nil else { continue }
+            rehearsal = trial
+            pairs[index].bindings = pair.bindings.map {
+                VolumeBinding($0.unit, $0.volume, on: pair.standby)
+            }
+            (pairs[index].machine, pairs[index].standby) = (pair.standby, machine)
+            switches += pair.units.map { ($0, pair.standby) }
+        }
+        return switches
+    }
+}

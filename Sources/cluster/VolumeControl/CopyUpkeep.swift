@@ -1,0 +1,85 @@
+internal import ClusterModel
+internal import Volumes
+internal import Wire
+
+/// Decides what becomes of the copies that no unit runs on.
+struct CopyUpkeep {
+    let draft: Draft
+
+    func run() {
+        for copy in draft.transfers.copies {
+            if let machine = draft.view.machines[copy.machine], machine.id != copy.machineID {
+                release(copy)
+                draft.delete(copy)
+            } else if copy.cluster != draft.context.cluster {
+                adopt(copy)
+            } else if let action = copy.action {
+                follow(copy, action)
+            }
+        }
+        for copy in draft.transfers.copies where copy.role == .standby || copy.role == .previous {
+            let role = role(of: copy)
+            draft.change(copy) { $0.role = role }
+        }
+    }
+
+    /// What a restored store takes for an old copy may have become the current one since.
+    private func adopt(_ copy: VolumeCopy) {
+        guard copy.action == nil else { return draft.delete(copy) }
+        draft.change(copy) {
+            ($0.cluster, $0.fenced) = (draft.context.cluster, false)
+            if $0.role == .previous { $0.role = .diverged }
+        }
+    }
+
+    private func follow(_ copy: VolumeCopy, _ action: VolumeAction) {
+        // An operator has made it the current copy.
+        if action != .discard,
+            draft.records(of: copy.contents, on: copy.machine).contains(where: {
+                $0.machineID == copy.machineID
+            })
+        {
+            return draft.delete(copy)
+        }
+        guard let report = draft.work.report(copy.taskName(action), by: copy.machine) else {
+            return
+        }
+        guard report.done else {
+            return draft.change(copy) { $0.failure = String(report.failure.prefix(Limits.reason)) }
+        }
+        guard action != .discard else { return draft.delete(copy) }
+        if action == .retire { release(copy) }
+        draft.change(copy) { ($0.place, $0.failure) = (.aside, "") }
+    }
+
+    private func release(_ copy: VolumeCopy) {
+        for record in draft.records(of: copy.contents, on: copy.machine, abandoned: true) {
+            draft.set(record, isStored: false)
+        }
+    }
+
+    private func role(of copy: VolumeCopy) -> VolumeRole {
+        // The copy of data that was abandoned must not be overwritten with its empty successor.
+        guard let group = draft.group(of: copy.contents, on: copy.source) else { return .diverged }
+        guard group.isOnline(draft.view.machines) else { return copy.role }
+        guard copy.role == .previous else {
+            return group.standby == nil && !group.specs.isEmpty ? .discarded : .standby
+        }
+        guard draft.doubt(about: group) == nil else { return .previous }
+        let hasStandby = draft.transfers.copies(of: group.data).contains { $0.role == .standby }
+        if group.standby != nil, !hasStandby, copy.machine != group.machine { return .standby }
+        return draft.view.runningUnits(of: group).isEmpty ? .previous : .discarded
+    }
+}
+
+extension VolumeCopy {
+    /// What its machine has yet to do.
+    var action: VolumeAction? {
+        switch place {
+        case .inPlace: .retire
+        case .maybeInstalled: .uninstall
+        case .aside: role == .discarded ? .discard : nil
+        case .unrecognized: nil
+        }
+    }
+}

@@ -1,0 +1,30 @@
+internal import Base
+
+/// The limits and timeouts of operations on volumes.
+enum Limits {
+    /// The attempts of a move. Each continues with what the last has copied.
+    static let attempts: UInt32 = 5
+    static let retryPause = Instant.Span.seconds(2)
+    /// How long an operation waits for a machine to be online, and to take up a task.
+    static let machine = Instant.Span.seconds(120)
+    static let silence = Instant.Span.seconds(30)
+    /// How long units may take to stop or to be healthy, and how long they must then stay so.
+    static let units = Instant.Span.seconds(300)
+    static let proof = Instant.Span.seconds(5)
+    /// How long the record of a finished operation is kept.
+    static let record = Instant.Span.seconds(3_600)
+    /// The longest pause after an automatic operation has failed.
+    static let backoff = Instant.Span.seconds(300)
+    /// How long a machine is offline before a standby is promoted.
+    static let lost = Instant.Span.seconds(60)
+    /// The same during a planned reboot, and before another machine takes over a standby copy.
+    static let away = Instant.Span.seconds(600)
+    /// The automatic operations that one machine sends at once.
+    static let parallel = 2
+    /// The machines on which the placement of a volume's units is rehearsed.
+    static let candidates = 20
+    /// The characters that are kept of a machine's message.
+    static let reason = 500
+    /// The pause before a machine tries again to set a copy aside, or to delete it.
+    static let upkeepRetry = Instant.Span.seconds(10)
+}

@@ -1,0 +1,268 @@
+internal import Base
+internal import ClusterModel
+internal import Placement
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+/// Takes each operation through its phases.
+///
+///     move               requested, preparing, copying, stopping, finishing, installing, starting
+///     standby copy       requested, preparing, copying
+///     promote, restore   requested, stopping, installing, starting
+struct OperationSteps {
+    let draft: Draft
+
+    private var machines: [String: MachineRecord] { draft.view.machines }
+
+    func run() {
+        for operation in draft.transfers.operations where !operation.isOver { advance(operation) }
+        for operation in draft.transfers.operations
+        where operation.isOver && draft.duration(of: operation) >= Limits.record {
+            draft.delete(operation)
+        }
+        updateHolds()
+    }
+
+    private func advance(_ operation: VolumeOperation) {
+        guard operation.cluster == draft.context.cluster else {
+            return draft.enter(.failed, operation, reason: "the store was restored from a backup")
+        }
+        guard operation.phase != .starting else { return awaitHealth(operation) }
+        if let reason = refusal(operation) { return fail(operation, reason) }
+        if operation.kind == .replicate, givesWay(operation) { return withdraw(operation) }
+        guard operation.phase != .requested else { return begin(operation) }
+        if let reason = interruption(operation) { return retry(operation, reason) }
+        guard operation.phase == .stopping else { return follow(operation) }
+        if let unit = remainingUnit(operation) {
+            guard draft.duration(of: operation) >= Limits.units else { return }
+            return fail(operation, "'\(unit)' has not stopped within \(Limits.units.words)")
+        }
+        var next = operation
+        next.term = draft.context.leadership.number
+        draft.enter(operation.kind == .move ? .finishing : .installing, next)
+    }
+
+    /// A unit is held for exactly as long as an operation needs that.
+    private func updateHolds() {
+        let holding = draft.transfers.operations.filter(\.holdsUnits)
+        for var record in draft.view.volumes ?? [] where !record.abandoned {
+            let operation = holding.first {
+                $0.source == record.machine && $0.contents.contains(record)
+            }
+            guard record.movingTo != operation?.target ?? "" else { continue }
+            (record.movingTo, record.resumes) = (operation?.target ?? "", operation == nil)
+            draft.set(record)
+        }
+    }
+
+    // MARK: Obstacles
+
+    /// Why the operation can never finish.
+    private func refusal(_ operation: VolumeOperation) -> String? {
+        if case .unrecognized = operation.kind {
+            return "the leading scheduler is of an earlier release"
+        }
+        if operation.cancel, !operation.isIrreversible { return "it was cancelled" }
+        let (data, source) = (operation.contents, operation.source)
+        guard let group = draft.group(of: data, on: source), group.machineID == operation.sourceID,
+            !draft.records(of: data, on: source).isEmpty,
+            data.volumes.allSatisfy(group.data.volumes.contains)
+        else { return "the current copy is no longer on '\(source)'" }
+        if operation.needsLostSource, machines.has(source, id: operation.sourceID) {
+            return "'\(source)' is back with the current copy"
+        }
+        if operation.target != source,
+            let other = draft.records(of: data, on: operation.target).first
+        {
+            return "'\(other.unit)' keeps its own '\(other.name)' on '\(operation.target)'"
+        }
+        if operation.kind == .promote, promoted(by: operation) == nil {
+            return "the copy on '\(operation.target)' has been replaced or deleted"
+        }
+        guard operation.kind == .move else { return nil }
+        return group.data.volumes == data.volumes
+            ? group.anchor : "its units now have other volumes"
+    }
+
+    private func promoted(by operation: VolumeOperation) -> VolumeCopy? {
+        draft.transfers.copies(of: operation.contents).first {
+            $0.id == operation.copy && $0.machine == operation.target
+        }
+    }
+
+    private func givesWay(_ operation: VolumeOperation) -> Bool {
+        absentMachine(operation) != nil
+            || draft.group(of: operation.contents, on: operation.source)?.standby == nil
+            || draft.transfers.operations(on: operation.contents).contains {
+                $0.kind != .replicate && !$0.isOver
+            }
+    }
+
+    private func absentMachine(_ operation: VolumeOperation) -> String? {
+        if !machines.has(operation.target, id: operation.targetID) {
+            return "'\(operation.target)' is offline"
+        }
+        let isNeeded = !operation.needsLostSource
+        return isNeeded && !machines.has(operation.source, id: operation.sourceID)
+            ? "'\(operation.source)' is offline" : nil
+    }
+
+    /// A leader of an earlier release ignores holds, so the units may have run since they stopped.
+    private func interruption(_ operation: VolumeOperation) -> String? {
+        guard !operation.isIrreversible else { return nil }
+        let reliesOnStop =
+            operation.kind == .move && [.finishing, .installing].contains(operation.phase)
+        if reliesOnStop, operation.term != draft.context.leadership.number {
+            return "another scheduler has become the leader"
+        }
+        return absentMachine(operation)
+    }
+
+    /// Nil if all have left the source; the step is then conditional on that. A lost machine cannot
+    /// confirm it, but stops them as soon as it reads its assignments.
+    private func remainingUnit(_ operation: VolumeOperation) -> String? {
+        let source = operation.source
+        let absent = { (key: [UInt8]) in Compare(target: .mod, key: key, number: 0) }
+        var (conditions, specs) = ([Compare](), SpecCache(draft.view))
+        if machines[source] == nil { conditions.append(absent(SystemKeys.machines + source.utf8)) }
+        for record in draft.records(of: operation.contents, on: source) {
+            guard !record.movingTo.isEmpty else { return record.unit }
+            guard specs[record.unit]?.spec.keepsData != false else { continue }
+            let key = SystemKeys.assignments + "\(source)/\(record.unit)".utf8
+            let location = draft.location(of: record.unit, on: source)
+            if operation.needsLostSource, let gone = location?.assignment, gone.target == .gone {
+                conditions.append(Compare(target: .value, key: key, value: gone.encoded))
+                continue
+            }
+            guard location == nil else { return record.unit }
+            conditions += [absent(key), absent(SystemKeys.report(of: record.unit, by: source))]
+        }
+        draft.conditions += conditions
+        return nil
+    }
+
+    // MARK: Phases
+
+    private func begin(_ operation: VolumeOperation) {
+        let waited = draft.duration(of: operation)
+        guard operation.failures == 0 || waited >= Limits.retryPause else { return }
+        let other = draft.transfers.operations.first {
+            $0.isUnderWay && $0.phase != .starting && $0.contents.overlaps(operation.contents)
+                && [$0.source, $0.target].contains(
+                    where: [operation.source, operation.target].contains)
+        }
+        if let other {
+            return draft.change(operation) { $0.reason = "another operation is \(other.activity)" }
+        }
+        if let reason = absentMachine(operation) ?? unsettledCopy(operation) {
+            guard waited < Limits.machine else { return fail(operation, reason) }
+            return draft.change(operation) { $0.reason = reason }
+        }
+        guard operation.sends else { return draft.enter(.stopping, operation) }
+        var next = operation
+        (next.copy, next.progress) = (draft.newID(), nil)
+        draft.enter(.preparing, next)
+    }
+
+    /// A report that is left from an earlier attempt must not pass for one of this.
+    private func unsettledCopy(_ operation: VolumeOperation) -> String? {
+        let copy = draft.transfers.copies.first {
+            $0.machine == operation.target && $0.contents.overlaps(operation.contents)
+                && ($0.action != nil
+                    || draft.work.report($0.taskName(.uninstall), by: $0.machine) != nil)
+        }
+        return copy.map {
+            "'\($0.machine)' has not put away an earlier copy"
+                + ($0.failure.isEmpty ? "" : ": \($0.failure)")
+        }
+    }
+
+    private func follow(_ operation: VolumeOperation) {
+        let machine =
+            [.copying, .finishing].contains(operation.phase) ? operation.source : operation.target
+        let task = operation.phase == .preparing ? operation.receiverName : operation.taskName
+        guard let report = draft.work.report(task, by: machine) else {
+            guard draft.duration(of: "silent \(task)") >= Limits.silence, !operation.isIrreversible
+            else { return }
+            return retry(operation, "the scheduler of '\(machine)' does not take up its task")
+        }
+        guard report.failure.isEmpty else {
+            let reason = "on '\(machine)': \(report.failure)"
+            let isFinal = report.permanent || operation.phase == .installing
+            return isFinal ? fail(operation, reason) : retry(operation, reason)
+        }
+        var next = operation
+        if operation.phase == .copying { next.progress = report.progress ?? operation.progress }
+        guard report.done else { return draft.change(operation) { $0 = next } }
+        switch operation.phase {
+        case .preparing: draft.enter(.copying, next)
+        case .copying where operation.kind == .replicate: Handover(next, draft).recordStandby()
+        case .copying: draft.enter(.stopping, next)
+        case .finishing: draft.enter(.installing, next)
+        default:
+            guard remainingUnit(operation) == nil else { return }
+            Handover(next, draft).makeCurrent(hasSetAside: report.setAside)
+            draft.enter(.starting, next)
+        }
+    }
+
+    private func awaitHealth(_ operation: VolumeOperation) {
+        guard let group = draft.group(of: operation.contents, on: operation.target) else {
+            return draft.enter(
+                .failed, operation, reason: "the data has left '\(operation.target)' again")
+        }
+        guard let doubt = draft.doubt(about: group) else { return draft.enter(.done, operation) }
+        guard draft.duration(of: operation) >= Limits.units else {
+            return draft.change(operation) { $0.reason = String(doubt.prefix(Limits.reason)) }
+        }
+        draft.enter(
+            .failed, operation,
+            reason:
+                "the data is now on '\(operation.target)', and the earlier copy is kept, but \(doubt)"
+        )
+    }
+
+    // MARK: Failures
+
+    private func retry(_ operation: VolumeOperation, _ reason: String) {
+        var next = operation
+        next.failures += 1
+        let isUndone = operation.phase == .installing && operation.kind == .restore
+        guard next.failures < Limits.attempts, !isUndone else { return fail(next, reason) }
+        if operation.phase == .installing { cleanUp(operation) }
+        draft.enter(.requested, next, reason: reason)
+    }
+
+    private func fail(_ operation: VolumeOperation, _ reason: String) {
+        cleanUp(operation)
+        Handover(operation, draft).forgetFailures()
+        draft.enter(.failed, operation, reason: reason)
+    }
+
+    private func withdraw(_ operation: VolumeOperation) {
+        cleanUp(operation)
+        draft.delete(operation)
+    }
+
+    private func cleanUp(_ operation: VolumeOperation) {
+        let mayBeInstalled = operation.phase == .installing && !operation.isIrreversible
+        if operation.kind == .promote {
+            guard mayBeInstalled, let copy = promoted(by: operation) else { return }
+            return draft.change(copy) { $0.place = .maybeInstalled }
+        }
+        var copy = Handover(operation, draft).copyOnTarget(.discarded)
+        if mayBeInstalled { copy.place = .maybeInstalled }
+        guard copy.id != 0, !draft.transfers.copies.contains(where: { $0.key == copy.key }) else {
+            return
+        }
+        draft.put(copy)
+    }
+}
+
+extension VolumeOperation {
+    var sends: Bool { kind == .move || kind == .replicate }
+
+    /// The machine may have replaced its own current copy already, so only its report ends this.
+    var isIrreversible: Bool { phase == .installing && source == target && !needsLostSource }
+}

@@ -1,0 +1,115 @@
+internal import Base
+internal import ClusterModel
+internal import Containers
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+/// Derives each machine's tasks from the operations and the copies.
+struct TaskLists {
+    let draft: Draft
+
+    func write() {
+        var lists: [String: [VolumeTask]] = [:]
+        for copy in draft.transfers.copies {
+            if let task = upkeep(of: copy) { lists[copy.machine, default: []].append(task) }
+        }
+        for operation in draft.transfers.operations where operation.isUnderWay {
+            for (machine, task) in tasks(of: operation) { lists[machine, default: []].append(task) }
+        }
+        for machine in Set(lists.keys).union(draft.work.revisions.keys).sorted() {
+            let list = lists[machine].map { VolumeTasks(tasks: $0, cluster: draft.context.cluster) }
+            guard list != draft.work.tasks[machine] else { continue }
+            draft.write(
+                SystemKeys.volumeTasks + machine.utf8, list?.encoded,
+                revision: draft.work.revisions[machine] ?? 0)
+        }
+    }
+
+    private func kept(_ data: VolumeSet, on machine: String) -> [VolumeCopy] {
+        draft.transfers.copies.filter {
+            $0.machine == machine && $0.action != .discard && $0.contents.overlaps(data)
+        }
+    }
+
+    private func upkeep(of copy: VolumeCopy) -> VolumeTask? {
+        guard let action = copy.action, draft.view.machines[copy.machine] != nil else { return nil }
+        let isReceiving = draft.transfers.operations.contains {
+            $0.isUnderWay && $0.phase != .starting && $0.target == copy.machine
+                && $0.contents.overlaps(copy.contents)
+        }
+        let isStopping = copy.contents.units.contains {
+            draft.location(of: $0, on: copy.machine)?.assignment?.target == .gone
+        }
+        guard !isReceiving, action != .retire || !isStopping else { return nil }
+        let others = kept(copy.contents, on: copy.machine)
+        return VolumeTask(
+            name: copy.taskName(action), action: action, data: copy.data, copy: copy.id,
+            keep: others.map { Hex.id($0.id) }, peer: copy.source,
+            preserves: action == .discard
+                ? others.contains { $0.role == .standby } : copy.role == .diverged,
+            deletes: copy.role == .discarded)
+    }
+
+    private func tasks(of operation: VolumeOperation) -> [(machine: String, VolumeTask)] {
+        var task = VolumeTask(name: operation.taskName, data: operation.data, copy: operation.copy)
+        if operation.phase == .installing {
+            (task.action, task.otherCopy) = (.install, operation.id &+ 1)
+            return [(operation.target, task)]
+        }
+        guard operation.sends, operation.phase != .starting,
+            let group = draft.group(of: operation.contents, on: operation.source)
+        else { return [] }
+        let receiver = receiver(of: operation, group)
+        guard operation.phase == .copying || operation.phase == .finishing else {
+            return [(operation.target, receiver)]
+        }
+        task.action =
+            operation.kind == .replicate
+            ? .sendFrozen : operation.phase == .copying ? .send : .sendStopped
+        task.data?.units = group.data.units
+        (task.peer, task.peerTask, task.secret) = (operation.target, receiver.name, receiver.secret)
+        (task.address, task.rate) = (
+            draft.view.machines[operation.target]?.listen ?? "", operation.rate
+        )
+        task.maxPauseMs = UInt32(clamping: (group.standby?.pause.nanoseconds ?? 0) / 1_000_000)
+        return [(operation.target, receiver), (operation.source, task)]
+    }
+
+    private func receiver(of operation: VolumeOperation, _ group: VolumeGroup) -> VolumeTask {
+        let name = operation.receiverName
+        if let known = draft.work.tasks[operation.target]?.tasks.first(where: { $0.name == name }) {
+            return known
+        }
+        let others = kept(operation.contents, on: operation.target)
+        let standby = others.last { $0.role != .diverged && $0.contents.isRelated(to: group.data) }
+        return VolumeTask(
+            name: name, action: .receive, data: operation.data, copy: operation.copy,
+            keep: others.map { Hex.id($0.id) }, otherCopy: standby?.id ?? 0,
+            secret: draft.context.secret(),
+            images: operation.kind == .move ? images(of: group) : [])
+    }
+
+    private func images(of group: VolumeGroup) -> [VolumeImage] {
+        draft.view.runningUnits(of: group).compactMap { unit in
+            guard let spec = group.specs[unit], let name = UnitName(exactly: unit),
+                let image = UnitImage(
+                    spec, text: draft.view.desiredState(of: unit)?.text ?? "", of: name)
+            else { return nil }
+            let pin = draft.view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
+            let pinned = pin.flatMap {
+                ImageReference.isDigest($0) ? ImageReference(image.reference).pinned(to: $0) : nil
+            }
+            return VolumeImage(unit: unit, image: pinned ?? image.reference)
+        }
+    }
+}
+
+extension VolumeOperation {
+    var taskName: String { "\(Hex.id(id))-\(step)" }
+    var receiverName: String { "\(taskName.prefix(16))-\(Hex.id(copy))" }
+}
+
+extension VolumeCopy {
+    func taskName(_ action: VolumeAction) -> String { "\(Hex.id(id))-copy-\(action.rawValue)" }
+}

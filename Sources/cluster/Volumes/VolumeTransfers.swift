@@ -1,0 +1,165 @@
+internal import Base
+package import UnitFiles
+package import Wire
+
+/// The operations, copies and backups of volumes; see proto/volume.proto.
+package struct VolumeTransfers: Equatable, Sendable {
+    /// The leader writes it with each of its steps, so that it never takes one on an old view.
+    package static let stepKey = SystemKeys.volumes + Array("+step".utf8)
+
+    /// Each list is sorted by key.
+    package private(set) var operations: [VolumeOperation] = []
+    package private(set) var copies: [VolumeCopy] = []
+    package private(set) var backups: [VolumeBackup] = []
+
+    package init() {}
+
+    /// `value` is nil for a deleted key. A record under another key than its own is ignored.
+    package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
+        let kind = key.drop { $0 != UInt8(ascii: "+") }.prefix { $0 != UInt8(ascii: ".") }
+        switch String(decoding: kind, as: UTF8.self) {
+        case "+operation": operations.apply(key, value)
+        case "+copy": copies.apply(key, value)
+        case "+backup": backups.apply(key, value)
+        default: break
+        }
+    }
+
+    /// The copies of this data that are not being deleted, newest first.
+    package func copies(of data: VolumeSet) -> [VolumeCopy] {
+        copies.filter { $0.role != .discarded && $0.contents.isRelated(to: data) }
+            .sorted { $0.time > $1.time }
+    }
+
+    /// The copy that a promotion would use.
+    package func standby(of data: VolumeSet) -> VolumeCopy? {
+        copies(of: data).first { $0.role == .standby || $0.role == .previous }
+    }
+
+    package func operations(on data: VolumeSet) -> [VolumeOperation] {
+        operations.filter { $0.contents.isRelated(to: data) }
+    }
+
+    package func backup(of data: VolumeSet) -> VolumeBackup? {
+        backups.first { $0.contents.isRelated(to: data) }
+    }
+}
+
+/// A record about a `VolumeSet`.
+package protocol VolumeSetRecord: WireMessage {
+    var data: VolumeSet? { get }
+    var key: [UInt8] { get }
+}
+
+extension VolumeSetRecord {
+    package var contents: VolumeSet { data ?? VolumeSet() }
+
+    fileprivate func key(_ name: String) -> [UInt8] {
+        let namespace = contents.namespace
+        return SystemKeys.volumes + Array(((namespace.isEmpty ? "" : namespace + ":") + name).utf8)
+    }
+}
+
+extension Array where Element: VolumeSetRecord {
+    fileprivate mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low + high) / 2
+            if self[middle].key.lexicographicallyPrecedes(key) {
+                low = middle + 1
+            } else {
+                high = middle
+            }
+        }
+        if low < count, self[low].key == key { remove(at: low) }
+        guard let value, let record = try? Element(decoding: value.span), record.key == key else {
+            return
+        }
+        insert(record, at: low)
+    }
+}
+
+extension VolumeOperation: VolumeSetRecord {
+    package var key: [UInt8] { key("+operation.\(Hex.id(id))") }
+    package var isOver: Bool { phase == .done || phase == .failed }
+    package var isUnderWay: Bool { !isOver && phase != .requested }
+    package var holdsUnits: Bool { [.stopping, .finishing, .installing].contains(phase) }
+
+    /// What it is doing, such as "copying to 'm2'".
+    package var activity: String {
+        switch phase {
+        case .requested: "waiting" + (reason.isEmpty ? " for the scheduler" : ": \(reason)")
+        case .preparing: "preparing '\(target)'"
+        case .copying: "copying to '\(target)'"
+        case .stopping: "stopping the units on '\(source)'"
+        case .finishing: "copying the rest to '\(target)', and verifying it"
+        case .installing: "switching to the copy on '\(target)'"
+        case .starting: "starting the units on '\(target)'"
+        case .done: "done"
+        case .failed: "failed: \(reason)"
+        case .unrecognized: "in a step of a later release"
+        }
+    }
+}
+
+extension VolumeCopy: VolumeSetRecord {
+    package var key: [UInt8] { key("+copy.\(Hex.id(id)).\(machine)") }
+}
+
+extension VolumeBackup: VolumeSetRecord {
+    package var key: [UInt8] { key("+backup.\(contents.id)") }
+}
+
+extension VolumeName {
+    /// Nil for the data of a sticky unit, which has no directory.
+    package init?(_ volume: UnitVolume) {
+        guard volume.kind != .sticky else { return nil }
+        self.init(name: volume.name, isStateDirectory: volume.kind == .stateDirectory)
+    }
+
+    package var volume: UnitVolume {
+        UnitVolume(isStateDirectory ? .stateDirectory : .podman, name)
+    }
+
+    /// Compose keeps a service with a path of its machine by an empty directory of such a name.
+    var standsForHostPath: Bool { isStateDirectory && name.contains("...") }
+}
+
+extension VolumeSet {
+    /// Stays the same when the data moves, and differs between the instances of a template.
+    package var id: String {
+        let instance = units.compactMap { (try? UnitName($0))?.instance }.min() ?? ""
+        let parts =
+            [namespace, String(instance)] + volumes.map { "\($0.isStateDirectory) \($0.name)" }
+        return Hex.id(Hash64.of(Array(parts.joined(separator: "\n").utf8)))
+    }
+
+    /// Those that are copied and archived. A state directory within another is part of that.
+    package var outermostVolumes: [VolumeName] {
+        volumes.filter { inner in
+            !volumes.contains { $0.isStateDirectory && inner.name.hasPrefix($0.name + "/") }
+        }
+    }
+
+    /// The name by which users address the first volume.
+    package var name: String { volumes.first?.volume.fullName(in: namespace) ?? "" }
+
+    /// Such as "'shop:data' and 'shop:logs'".
+    package var names: String {
+        volumes.map { "'\($0.volume.fullName(in: namespace))'" }.joined(separator: " and ")
+    }
+
+    /// Whether both would need the same directory on one machine.
+    package func overlaps(_ other: VolumeSet) -> Bool {
+        volumes.contains(where: other.volumes.contains)
+    }
+
+    /// Whether both are about the same data, and not only the same name.
+    package func isRelated(to other: VolumeSet) -> Bool {
+        overlaps(other) && units.contains(where: other.units.contains)
+    }
+
+    package func contains(_ record: VolumeRecord) -> Bool {
+        volumes.contains { $0.name == record.name && $0.volume == record.volume }
+    }
+}

@@ -1,0 +1,58 @@
+internal import Daemon
+internal import ReleaseBundle
+
+/// What Martlet's archives are: POSIX tar, and after its end a block with its SHA-256, which tar ignores.
+enum TarFormat {
+    static let block = 512
+    static let options = [
+        "--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*", "--file=-",
+    ]
+    static let trailerStart = Array("martlet-sha256 ".utf8)
+
+    static func trailer(_ hash: SHA256) -> [UInt8] {
+        let text = trailerStart + hash.finish().utf8 + [0x0A]
+        return text + [UInt8](repeating: 0, count: block - text.count)
+    }
+}
+
+/// Writes an archive of each of a task's volumes, all of one moment.
+///
+/// They are copied first, so that the units are not frozen for as long as the reader takes.
+struct ArchiveWriter {
+    let store: CopyStore
+
+    func write(to output: FileDescriptor, acknowledgements: FileDescriptor) throws {
+        for place in store.places { try place.checkLocal() }
+        var sent = 0
+        let send = { (frame: [UInt8]) in
+            sent += 1
+            guard try sent <= Limits.window || !acknowledgements.read(limit: 1).isEmpty else {
+                throw VolumeFailure("the connection was lost")
+            }
+            try Frames.write(frame, to: output)
+        }
+        try store.withScratch { paths in
+            let copies = paths.map(IncomingCopy.init)
+            let sender = Sender(store) { index, rsync in
+                try copies[index].expect(rsync.scan.manifest)
+                return try rsync.run(to: [copies[index].data])
+            }
+            for (copy, digest) in zip(copies, try sender.copyRunning()) {
+                try copy.verify(digest)
+                if digest != nil { try ArchiveWriter.pack(copy.data, send) }
+                try send([])
+            }
+        }
+    }
+
+    static func pack(_ directory: String, _ send: ([UInt8]) throws -> Void) throws {
+        let options = ["--create", "--format=posix", "--sparse", "--directory=\(directory)", "."]
+        let (tar, hash) = (try Tool(["tar"] + TarFormat.options + options), SHA256())
+        while let bytes = try tar.output?.read(upTo: Frames.part), !bytes.isEmpty {
+            hash.update(bytes)
+            try send(bytes)
+        }
+        try tar.finish()
+        try send(TarFormat.trailer(hash))
+    }
+}

@@ -1,0 +1,23 @@
+internal import Base
+
+/// The limits of copies and archives.
+enum Limits {
+    /// The files, links and directories of one volume.
+    static let files = 5_000_000
+    /// The bytes of a frame, which may be the manifest of that many files.
+    static let frame = 128 << 20
+    /// The frames of an archive that may be unacknowledged.
+    static let window = 4
+    /// The passes before the units are frozen or stopped. They end early with one that is this quick.
+    static let passes = 4
+    static let quickPass = Instant.Span.seconds(1)
+    /// A file that has changed within these seconds may change again without a new timestamp.
+    static let settling = 2
+    /// A copy leaves this much free, or a tenth of a smaller file system.
+    static let reserve: UInt64 = 1 << 30
+    /// The seconds for which rsync may hear nothing.
+    static let silence = 300
+    static let progress = Instant.Span.seconds(1)
+    /// The bytes that are kept of a program's output.
+    static let output = 1 << 20
+}

@@ -1,0 +1,121 @@
+/// Copies, archives and replaces the files of volumes, with rsync and tar.
+///
+/// The scheduler's sandbox cannot read them, so this runs as `martlet-scheduler volume VERB` in
+/// transient units. All calls block.
+///
+/// - `VolumePlace` has a volume's paths, and `CopyStore` the operations on its copies.
+/// - `Sender` makes the passes of one copy, the last in a `Freeze`. `IncomingCopy` takes them.
+/// - `TreeScan` and `Manifest` find the changes that rsync's check of size and time would miss.
+/// - `Relay` carries rsync's protocol to the other machine's scheduler.
+/// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives.
+///
+/// Invariants:
+/// - Nothing is written into a volume in its place. It is only replaced whole, by renaming.
+/// - A copy gets its ID only when it is complete, verified and on the disk.
+/// - Every operation can be repeated after a crash.
+/// - systemd thaws frozen units in time, whatever happens to this process.
+///
+/// Imports: `Volumes`, `Daemon`, `Client`, `Wire`, `Base` and their like, the C library. Never: the store.
+internal import Base
+internal import Daemon
+internal import Glibc
+package import Wire
+
+package enum VolumeHelper {
+    package enum Verb: String {
+        /// Reads a task as a frame, and prints its reports as frames. The arguments are TLS files.
+        case run
+        /// rsync's remote shell, and what answers it.
+        case connect, receive
+        /// The archives are sequences of frames; see `Frames`.
+        case export
+        case stage
+        case stageTrusted = "stage-trusted"
+        case discard
+    }
+
+    /// The arguments of martlet-scheduler. Other users can see them, so they leave out the secret.
+    package static func arguments(_ verb: Verb, _ task: VolumeTask) -> [String] {
+        var task = task
+        task.secret = []
+        return ["volume", verb.rawValue, Base64.encode(task.encoded)]
+    }
+
+    /// Returns the exit code; nil if the arguments are the daemon's.
+    package static func runIfRequested(_ arguments: [String]) -> Int32? {
+        guard arguments.count > 2, arguments[1] == "volume", let verb = Verb(rawValue: arguments[2])
+        else { return nil }
+        signal(SIGPIPE, SIG_IGN)
+        do {
+            try perform(verb, Array(arguments.dropFirst(3)))
+            return 0
+        } catch {
+            let line = "\(VolumeFailure.prefix)\(VolumeFailure(error))\n"
+            try? FileDescriptor(borrowing: 2).writeAll(Array(line.utf8))
+            return 1
+        }
+    }
+
+    private static func perform(_ verb: Verb, _ arguments: [String]) throws {
+        let (input, output) = (FileDescriptor(borrowing: 0), FileDescriptor(borrowing: 1))
+        if verb == .connect { return try Relay(arguments).run() }
+        let encoded =
+            verb == .run ? try Frames.read(from: input) : Base64.decode(arguments.first ?? "") ?? []
+        let task = try VolumeTask(decoding: encoded.span)
+        if verb == .run {
+            return try Frames.write(run(task, tls: arguments, output).encoded, to: output)
+        }
+        let store = try CopyStore(task)
+        switch verb {
+        case .receive: try Receiver(store: store).serve(input, output)
+        case .export: try ArchiveWriter(store: store).write(to: output, acknowledgements: input)
+        case .stage, .stageTrusted:
+            try ArchiveReader(store: store, isTrusted: verb != .stage).read(input)
+        case .discard: try store.discard()
+        case .run, .connect: break
+        }
+    }
+
+    private static func run(_ task: VolumeTask, tls: [String], _ output: FileDescriptor)
+        -> VolumeTaskReport
+    {
+        var report = VolumeTaskReport(name: task.name)
+        do {
+            let store = try CopyStore(task)
+            switch task.action {
+            case .receive: try store.prepare()
+            case .send, .sendFrozen, .sendStopped:
+                report.progress = try RemoteCopy(store: store, tls: tls).send {
+                    try? Frames.write(
+                        VolumeTaskReport(name: task.name, progress: $0).encoded, to: output)
+                }
+            case .install: report.setAside = try store.install()
+            case .uninstall: try store.uninstall()
+            case .retire: try store.retire()
+            case .discard: try store.discard()
+            case .unrecognized: throw VolumeFailure("the task is of a later release")
+            }
+            report.done = true
+        } catch {
+            (report.failure, report.permanent) = (
+                VolumeFailure(error).description, VolumeFailure(error).isPermanent
+            )
+        }
+        return report
+    }
+}
+
+struct VolumeFailure: Error, CustomStringConvertible {
+    /// It marks our own messages among those of rsync.
+    static let prefix = "martlet: "
+
+    let description: String
+    /// Another attempt would fail too.
+    let isPermanent: Bool
+
+    init(_ description: String, isPermanent: Bool = true) {
+        (self.description, self.isPermanent) = (description, isPermanent)
+    }
+
+    init(_ error: any Error) { self = error as? VolumeFailure ?? VolumeFailure("\(error)") }
+}

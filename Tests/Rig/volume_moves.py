@@ -1,0 +1,205 @@
+"""Volumes move, have standby copies and are restored, with real rsync, podman and systemd.
+
+n1 is the member, and n2 and n3 are workers. The tests run in order.
+"""
+
+import contextlib
+import io
+import json
+import os
+import tarfile
+import time
+
+from container_images import PROBE, SETTINGS, push, save, serve_registry
+from dashboard_pages import browser, serve
+from image_nodes import main, node, rig, slow, until
+from nodes import rig_folder
+from releases import FOLDER, cluster, martlet, query, sh
+from volume_copies import VOLUMES, home, kept_copies, next_standby, open_backup, rows, states
+
+DATA = f"{VOLUMES}/notes/_data"
+# It appends to one volume and then to the other, so a consistent copy has at most one line more in the first.
+NOTES = f"""\
+[Container]
+Image={PROBE}
+Exec=sh -c "trap exit TERM; cp /data/log /index; while :; do echo >>/data/log; echo >>/index/log; usleep 20000; done"
+Volume=notes:/data
+Volume=notes-index:/index
+[X-Martlet]
+BackupCommand=echo dumped >/data/dump
+"""
+LEDGER = "[Service]\nDynamicUser=yes\nStateDirectory=ledger\nExecStart=sh -ec 'date >>$STATE_DIRECTORY/log; sleep 9999'\n"
+
+
+def on_host(name, path):
+    return rig_folder() / name / "state" / path.removeprefix("/var/")
+
+
+def lines(name, path=DATA):
+    return (on_host(name, path) / "log").stat().st_size
+
+
+def listing(name):
+    """All that a copy must keep, of the files that do not change."""
+    script = f"cd {DATA}; stat -c '%a %u %g' .; find files -printf '%p %y %m %U %G %n %T@ %l\\n' | sort; du -m files"
+    folder = on_host(name, DATA) / "files"
+    return sh(name, script), os.getxattr(folder / "owned", "user.colour"), (folder / "big").read_bytes()
+
+
+def update(options):
+    martlet("unit", "update", save("notes.container", NOTES + options))
+
+
+def problems():
+    return {row["kind"]: row for row in (query("health") or {}).get("problems", [])}
+
+
+@contextlib.contextmanager
+def small_disk(name):
+    path = f"{VOLUMES}/.martlet-copies/notes"
+    sh(name, f"mkdir -p {path}; mount -t tmpfs -o size=2m small {path}")
+    try:
+        yield
+    finally:
+        sh(name, f"umount --lazy {path}")
+
+
+def setup():
+    cluster(1, workers=2)
+    serve_registry()
+    push("cases/probe:1")
+    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all", "--soak", "1s")
+    martlet("machine", "cordon", "n1", "n3")
+    martlet("unit", "start", save("notes.container", NOTES), save("ledger.service", LEDGER))
+    martlet("machine", "uncordon", "n1", "n3")
+    sh("n2", f"""cd {DATA}; chown 70:71 .; chmod 750 .; mkdir files; cd files; head -c 5000000 /dev/urandom >big
+        echo a >owned; chown 1234:5678 owned; chmod 4750 owned; ln owned linked; ln -s /run/db.sock socket
+        truncate -s 100M hole; mkfifo pipe; echo b >'a b"$(c)'""")
+    os.setxattr(on_host("n2", DATA) / "files/owned", "user.colour", b"red")
+    global FILES
+    FILES = listing("n2")
+
+
+def test_a_target_without_space_leaves_the_unit_running():
+    process = sh("n2", "systemctl show -p MainPID notes")
+    with small_disk("n3"):
+        error = martlet("volume", "move", "notes", "n3", code=1).stderr
+    assert "'n3' has too little space" in error, error
+    assert home("notes") == "n2" and sh("n2", "systemctl show -p MainPID notes") == process
+
+
+def test_a_slow_move_shows_its_progress_and_can_be_cancelled():
+    martlet("volume", "move", "notes", "n3", "--rate", "100KiB", "--no-block")
+    until("it has made progress", lambda: "copying to 'n3' (" in martlet("volume", "list").stdout)
+    assert "another operation is copying" in martlet("volume", "move", "notes", "n1", code=1).stderr
+    martlet("volume", "cancel", "notes")
+    until("nothing is left of it", lambda: not sh("n3", f"ls {VOLUMES}/.martlet-copies/notes"))
+    until("rsync has ended", lambda: node("n2", "pgrep", "rsync", check=False).returncode)
+
+
+def test_a_move_keeps_everything_and_deletes_the_old_copy():
+    before = lines("n2")
+    assert json.loads(martlet("volume", "move", "notes", "n3", "--json").stdout)["volumes"] == ["notes", "notes-index"]
+    assert listing("n3") == FILES and lines("n3") > before
+    until("the old copy is gone", lambda: states("notes") == [("n3", "current")] and not kept_copies("n2", "notes"))
+    assert sh("n2", "podman volume ls --quiet") == ""
+
+
+def test_a_drain_moves_the_state_of_a_dynamic_user():
+    assert "only current copy of 'ledger'" in martlet("machine", "reset", "n2", "--yes", code=1).stderr
+    martlet("machine", "drain", "n2", "--move-volumes")
+    martlet("machine", "uncordon", "n2")
+    assert sh(home("ledger"), "wc -l </var/lib/ledger/log") == "2"
+    assert sh("n2", "find /var/lib /var/lib/private -maxdepth 1 -name ledger") == ""
+
+
+def test_an_export_is_imported_and_a_bad_archive_is_not():
+    archive, bad = FOLDER / "notes.tar", FOLDER / "bad.tar"
+    with small_disk("n3"):
+        assert "too little space" in martlet("volume", "export", "notes", "-o", archive, code=1).stderr
+    martlet("volume", "export", "notes", "-o", archive)
+    sh("n3", f"rm {DATA}/files/big")
+    bad.write_bytes(archive.read_bytes()[:1_000_000])
+    assert "damaged" in martlet("volume", "import", "notes", bad, "--yes", code=1).stderr
+    assert "link that leaves the volume" in martlet("volume", "import", "notes", archive, "--yes", code=1).stderr
+    assert states("notes") == [("n3", "current")]
+    martlet("volume", "import", "notes", archive, "--yes", "--trust")
+    assert listing("n3") == FILES and states("notes") == [("n3", "current"), ("n3", "diverged")]
+    martlet("volume", "prune", "notes", "--yes")
+    until("nothing else is left", lambda: not sh("n3", f"ls {VOLUMES}/.martlet-copies/notes"))
+
+
+def test_a_backup_opens_without_martlet_and_is_restored():
+    sh("n1", "mkdir /var/backups-of-tests")
+    martlet("backup", "target", "set", "/var/backups-of-tests")
+    sh("n1", "systemctl start martlet-backup")
+    until("the schedule has taken a backup", lambda: rows("notes", "current")[0]["backup_time"])
+    (backup,) = json.loads(sh("n1", "martlet volume restore notes --json"))
+    with tarfile.open(fileobj=io.BytesIO(open_backup(on_host("n1", "/var/backups-of-tests"), backup["name"]))) as tar:
+        assert tar.extractfile("./dump").read() == b"dumped\n"
+    sh("n3", f"rm -r {DATA}/files")
+    sh("n1", "martlet volume restore notes latest --yes; martlet volume prune notes --yes")
+    assert listing("n3") == FILES
+
+
+def test_a_standby_in_another_zone_is_consistent_and_misses_no_write():
+    for name, zone in ("n1", "a"), ("n2", "b"), ("n3", "a"):
+        martlet("machine", "label", name, f"zone={zone}")
+    update("Standby=3s pause=1m\n")
+    assert next_standby("notes")["machine"] == "n2"
+    sh("n3", f"cd {DATA}/files; touch -r owned /tmp/time; echo z 1<>owned; touch -r /tmp/time owned")
+    row = next_standby("notes", after=time.time())
+    assert row["pause_ms"] > 0 and row["network_bytes"] < 1_000_000, row
+    copy = kept_copies("n2", "notes")[-1]
+    difference = lines("n2", copy) - lines("n2", copy.replace("/notes/", "/notes-index/"))
+    assert sh("n2", f"cat {copy}/files/linked") == "z"
+    assert difference in (0, 1)
+
+
+def test_the_plan_and_the_dashboard_show_the_standby():
+    plan = json.loads(martlet("update", "plan", "2", "--json").stdout)
+    assert {row["machine"]: row["switches"] for row in plan["machines"]}["n3"] == ["notes.service to n2"]
+    browser().open(serve())
+    browser().click("Units")
+    browser().sees("s old")
+
+
+@slow
+def test_the_pause_is_bounded_and_an_old_copy_is_a_problem():
+    update("Standby=3s pause=50ms\n")
+    problem = until("the copy is too old", lambda: problems().get("standby-too-old"))
+    assert "thawed after 50 ms" in problem["cause"], problem
+    before = lines("n3")
+    until("the unit goes on", lambda: lines("n3") > before)
+    update("Standby=3s pause=1m\n")
+    until("the problem has ended", lambda: "standby-too-old" not in problems())
+
+
+def test_a_promotion_asks_and_the_old_copy_is_set_aside():
+    assert "'n3' is online with newer data" in martlet("volume", "promote", "notes", "--yes", code=1).stderr
+    rig("crash", "n3")
+    last = lines("n3")
+    until("it is lost", lambda: "martlet volume promote notes" in martlet("health", code=None).stdout)
+    assert "the copy on 'n2' is from" in martlet("volume", "promote", "notes", code=2).stderr
+    martlet("volume", "promote", "notes", "--yes")
+    assert home("notes") == "n2" and sh("n2", f"cat {DATA}/files/owned") == "z"
+    rig("start", "n3")
+    until("its copy is set aside", lambda: kept_copies("n3", "notes") and not sh("n3", "podman volume ls --quiet"))
+    assert lines("n3", kept_copies("n3", "notes")[0]) == last and ("n3", "diverged") in states("notes")
+
+
+@slow
+def test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted():
+    update("Standby=3s pause=1m promote=10m\n")
+    standby = next_standby("notes", after=time.time())["machine"]
+    rig("cut", "n2")
+    until("the standby is promoted", lambda: home("notes") == standby)
+    assert node("n2", "systemctl", "is-active", "notes", check=False).returncode != 0
+    last = lines("n2")
+    rig("heal", "n2")
+    until("its copy is set aside", lambda: not sh("n2", "podman volume ls --quiet"))
+    assert lines("n2", kept_copies("n2", "notes")[0]) == last
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)
