@@ -599,6 +599,13 @@ let package = Package(
             "ImageCatalogTests",
             ["ImageCatalog", "Problems", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("VolumesTests", ["Volumes", "UnitFiles", "Wire", "Base"]),
+        tests(
+            "VolumeControlTests",
+            [
+                "VolumeControl", "Volumes", "Problems", "Placement", "Records", "ClusterModel",
+                "UnitFiles", "Wire", "Base",
+            ]),
+        tests("VolumeFilesTests", ["VolumeFiles", "Daemon", "EventLoop", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
         tests(
             "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),

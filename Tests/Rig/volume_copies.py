@@ -34,7 +34,7 @@ def kept_copies(machine, name):
 
 
 def open_backup(folder, name):
-    """The tar archive of a backup, by the commands of docs/backup.md."""
+    """The tar archive of a backup, by the commands of docs/volume-backups.md."""
     script = """
         key=$({ echo "Martlet backup key 1"; cat "$1"/pki/ca.key; } | sha256sum | cut -c -64)
         for part in part."$2".0.*; do openssl cms -decrypt -inform DER -secretkey "$key" -in "$part"; done | zstd -d

@@ -47,7 +47,7 @@ def listing(name):
 
 
 def update(options):
-    martlet("unit", "update", save("notes.container", NOTES + options))
+    martlet("unit", "update", "notes", "--file", save("notes.container", NOTES + options))
 
 
 def problems():
@@ -160,7 +160,8 @@ def test_the_plan_and_the_dashboard_show_the_standby():
     plan = json.loads(martlet("update", "plan", "2", "--json").stdout)
     assert {row["machine"]: row["switches"] for row in plan["machines"]}["n3"] == ["notes.service to n2"]
     browser().open(serve())
-    browser().click("Units")
+    browser().sees("Units")
+    browser().run("location.hash = '#/units'")
     browser().sees("s old")
 
 

@@ -1,0 +1,137 @@
+"""The sample application's database moves, switches and comes back from a bucket, under load. The tests run in order."""
+
+import json
+import os
+import random
+import time
+
+import acme
+import disasters
+from application import LEDGER, SOURCE, machines
+from backup_bucket import BUCKET, KEY_ID, SECRET, minio
+from compose_site import DOMAIN, PROJECT, Site, await_rows, compose, get, serving
+from image_nodes import main, node, rig, until
+from releases import FOLDER, bundle, martlet, query, sh
+from volume_copies import VOLUMES, home, kept_copies, next_standby, rows, states
+
+SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
+VOLUME, NAME = "shop_pgdata", "shop:shop_pgdata"
+NODES = ["n1", "n2", "n3", "n4"]
+SEED = int(os.environ.get("MARTLET_SOAK_SEED") or time.time())
+PHASES = ["preparing", "copying to", "stopping", "copying the rest", "switching", "starting"]
+CHECK = """
+    postgres -c unix_socket_directories=/tmp -c fsync=off >&2 &
+    until pg_isready --quiet; do kill -0 $!; usleep 100000; done
+    pg_amcheck --install-missing --heapallindexed --parent-check postgres
+    pg_dump --data-only postgres
+"""
+
+
+def start_bucket():
+    """Starts MinIO on the bridge, and sets the variables that reach it."""
+    (FOLDER / "minio" / BUCKET).mkdir(parents=True)
+    endpoint = f"{acme.BRIDGE}:9000"
+    variables = [f"HOME={FOLDER}", f"MINIO_ROOT_USER={KEY_ID}", f"MINIO_ROOT_PASSWORD={SECRET}", "MINIO_UPDATE=off"]
+    rig("spawn", "env", *variables, str(minio()), "server", str(FOLDER / "minio"), "--quiet", "--address", endpoint)
+    until("MinIO is ready", lambda: not acme.outside_curl("--fail", f"{endpoint}/minio/health/cluster").returncode)
+    os.environ.update(AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET, AWS_ENDPOINT_URL=f"http://{endpoint}")
+    os.environ.pop("AWS_CA_BUNDLE", None)
+
+
+def setup():
+    print("seed", SEED)
+    SHOP.boot()
+    SHOP.deploy()
+
+
+def has_reached(phase, target):
+    """Whether the move is in this phase or beyond."""
+    later = tuple(PHASES[PHASES.index(phase) :])
+    return any(row["machine"] == target or (row["activity"] or "").startswith(later) for row in rows(VOLUME, "current"))
+
+
+def move_with_a_crash(target, victim, phase):
+    martlet("volume", "move", NAME, target, "--no-block")
+    until(f"the move is {phase}", lambda: has_reached(phase, target), pause=0.02)
+    rig("crash", victim)
+    rig("start", victim)
+    until("one copy is left, on the target", lambda: states(VOLUME) == [(target, "current")], patience=300)
+    disasters.await_whole(NODES)
+    SHOP.await_health()
+
+
+def test_ten_moves_with_crashes_lose_no_row():
+    chance = random.Random(SEED)
+    for _ in range(10):
+        source = home(VOLUME)
+        target = chance.choice([name for name in NODES if name != source])
+        victim, phase = chance.choice([source, target, chance.choice(disasters.MEMBERS)]), chance.choice(PHASES)
+        with serving(f"{source} to {target}, with a crash of {victim} while {phase}", may_fail=True):
+            move_with_a_crash(target, victim, phase)
+
+
+def check_copy(row, image):
+    """Starts PostgreSQL on a clone of the standby copy. It must have the rows from before the copy's time."""
+    name, copied = row["machine"], row["copied"] - (time.time() - time.monotonic())
+    clone = "rm -rf /var/clone; cp -a $(ls -d copy-*/data | tail -n 1) /var/clone; rm /var/clone/data/postmaster.pid"
+    sh(name, f"cd {VOLUMES}/.martlet-copies/{VOLUME}; flock . sh -ec '{clone}'")
+    options = ["--rm", "--network=none", "--user=postgres", "--volume=/var/clone:/var/lib/postgresql"]
+    dumped = set(node(name, "podman", "run", *options, image, "sh", "-ec", CHECK).stdout.split())
+    expected = {entry.row for entry in LEDGER.entries() if entry.error is None and entry.time < copied}
+    assert expected and expected <= dumped, f"{len(expected - dumped)} rows are missing"
+
+
+def test_twenty_standby_copies_start_and_pass_amcheck():
+    file = PROJECT / "compose.yaml"
+    file.write_text(file.read_text().replace("\n  pgdata:\n", "\n  pgdata: {x-martlet: {standby: 5s}}\n"))
+    with serving("a switch to the standby", may_fail=True):
+        compose("up", "--no-build")
+        # The standby copy is then on a machine that has the image.
+        martlet("volume", "move", NAME, next_standby(VOLUME)["machine"])
+    image = sh(home(VOLUME), f"podman ps --filter volume={VOLUME} --format '{{{{.ImageID}}}}'")
+    pauses = []
+    with serving("twenty standby copies", may_fail=True):
+        for _ in range(20):
+            row = next_standby(VOLUME, after=time.time())
+            check_copy(row, image)
+            pauses.append(row["pause_ms"])
+    print("pauses in ms:", sorted(pauses))
+    assert min(pauses) > 0 and len(kept_copies(row["machine"], VOLUME)) <= 2
+
+
+def test_the_database_switches_before_its_machine_reboots():
+    def moves():
+        return martlet("events", "--unit", "shop:db.service", "--lines", "1000").stdout.count("has moved here")
+
+    before = moves()
+    assert "switches to its standby copy" in martlet("update", "plan", bundle("2")).stdout
+    SHOP.roll_out()
+    assert moves() > before
+
+
+def certificate():
+    return acme.curl(f"https://{DOMAIN}/", "10.99.0.1", "--output", "/dev/null", "--write-out", "%{certs}").stdout
+
+
+def test_the_site_returns_from_the_bucket_after_all_machines_are_destroyed():
+    start_bucket()
+    martlet("backup", "target", "set", f"s3://{BUCKET}")
+    martlet("store", "put", "colour", "red")
+    saved, served = set(json.loads(get("/rows"))), certificate()
+    martlet("volume", "backup")
+    rig("crash", "n4")
+    disasters.replace(disasters.MEMBERS)
+    disasters.await_blank(disasters.MEMBERS)
+    disasters.recover("--backup", "latest")
+    SHOP.await_health()
+    assert saved and saved <= set(json.loads(get("/rows", "10.99.0.1")))
+    assert certificate() == served != "" and "red" in martlet("store", "get", "colour").stdout
+    martlet("machine", "remove", "n4", "--yes")
+    disasters.erase_and_start("n4")
+    disasters.await_whole(NODES)
+    await_rows(machines().values())
+    until("the cluster is healthy", lambda: (query("health") or {}).get("problems") == [])
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)

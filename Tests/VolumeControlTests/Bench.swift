@@ -1,0 +1,111 @@
+import Base
+import ClusterModel
+import Problems
+import VolumeControl
+import Volumes
+import Wire
+
+/// A cluster of records with the database on m1. Its machines do each task, and follow each binding, at once.
+final class Bench {
+    private(set) var view = ClusterView()
+    private(set) var tasks: [String: [VolumeTask]] = [:]
+    var (cluster, term) = (UInt64(1), Int64(1))
+    var failing: VolumeAction?
+    var isHealthy = true
+    private var work = VolumeWork()
+    private var controller = VolumeController()
+    private var now = Instant.zero + .seconds(1_000_000)
+
+    init(_ options: String = "", zones: [String] = ["a", "a", "a"]) {
+        for (index, zone) in zones.enumerated() { boot("m\(index + 1)", zone: zone) }
+        submit(options)
+        view.apply(
+            .volume(
+                VolumeRecord(
+                    name: "db", kind: .stateDirectory, unit: "db.service", machine: "m1",
+                    machineID: "m1"), isStored: true))
+        placeUnit()
+    }
+
+    var home: String? { view.volumes?.first { !$0.abandoned }?.machine }
+    var copies: [String] { view.volumeTransfers.copies.map { "\($0.role) \($0.machine)" }.sorted() }
+    var last: VolumeOperation? { view.volumeTransfers.operations.last }
+    var request: VolumeRequest {
+        get throws { try VolumeRequest("db", namespace: nil, machine: nil, in: view) }
+    }
+    var problems: [String] {
+        view.problems(at: now).filter { $0.subject.kind == .volume }.map(\.sentence)
+    }
+
+    func apply(_ record: ClusterRecord) { view.apply(record) }
+
+    func boot(_ name: String, zone: String = "a") {
+        let volumes = name == "m1" ? [VolumeUsage(name: "db", kind: .stateDirectory)] : []
+        view.machines[name] = MachineRecord(
+            id: name, labels: [MachineLabel(name: "zone", value: zone)],
+            cpu: name == "m1" ? 4_000 : 1_000,
+            memory: 1 << 30, inventory: VolumeInventory(volumes: volumes), copiesVolumes: true)
+    }
+
+    func submit(_ options: String) {
+        let text = "[Service]\nExecStart=/bin/db\nStateDirectory=db\n[X-Martlet]\n\(options)\n"
+        view.apply(.unit("db.service", UnitWish(text: text, target: .launched)))
+    }
+
+    func submit(_ draft: VolumeOperation?) {
+        guard var operation = draft else { return }
+        if operation.id == 0 {
+            (operation.id, operation.cluster) = (now.nanoseconds + 1_000, cluster)
+        }
+        view.apply(operation.key, operation.encoded)
+    }
+
+    /// One step a second.
+    func run(_ seconds: Int = 30, until phase: VolumePhase? = nil) {
+        for _ in 0..<seconds where phase == nil || last?.phase != phase {
+            now = now + .seconds(1)
+            let context = VolumeController.Context(
+                now: now, time: now.nanoseconds, leadership: Compare(number: term), cluster: cluster
+            ) { [7] }
+            for write in controller.step(view, work, context)?.transaction.success ?? [] {
+                let value: [UInt8]? =
+                    if case .put(let put) = write.operation { put.value } else { nil }
+                view.apply(write.key, value)
+                work.apply(KeyValue(key: write.key), value)
+                if write.key.starts(with: SystemKeys.volumeTasks) {
+                    answer(VolumeTasks(stored: value), Array(write.key.suffix(2)))
+                }
+            }
+            placeUnit()
+        }
+    }
+
+    private func answer(_ list: VolumeTasks?, _ machine: [UInt8]) {
+        tasks[String(decoding: machine, as: UTF8.self)] = list?.tasks
+        let reports = (list?.tasks ?? []).map {
+            VolumeTaskReport(
+                name: $0.name, done: $0.action != failing,
+                failure: $0.action == failing ? "no space" : "", permanent: true)
+        }
+        work.apply(
+            KeyValue(key: SystemKeys.volumeReports + machine),
+            VolumeTaskReports(reports: reports).encoded)
+    }
+
+    private func placeUnit() {
+        let desired = view.desiredStates["db.service"]!
+        for name in ["m1", "m2", "m3"] {
+            let runs = view.volumes!.contains {
+                $0.machine == name && !$0.abandoned && $0.movingTo.isEmpty
+            }
+            let report = UnitReport(active: isHealthy ? "active" : "failed", hash: desired.hash)
+            view.apply(
+                .assignment(
+                    of: "db.service", on: name,
+                    runs ? Assignment(text: desired.text, target: .running) : nil))
+            view.apply(
+                .report(
+                    of: "db.service", on: name, runs && view.machines[name] != nil ? report : nil))
+        }
+    }
+}

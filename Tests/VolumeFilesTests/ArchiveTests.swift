@@ -1,0 +1,77 @@
+import Base
+import Daemon
+import Foundation
+import Testing
+
+@testable import VolumeFiles
+
+/// These run the real tar.
+@Suite(.serialized) struct VolumeArchiveTests {
+    private func unpack(_ archive: [UInt8], in volume: TestVolume, isTrusted: Bool = false)
+        -> String
+    {
+        signal(SIGPIPE, SIG_IGN)
+        var rest = archive[...]
+        return failure {
+            try volume.sh("rm -rf copy")
+            try ArchiveReader(store: volume.store(copy: 1), isTrusted: isTrusted)
+                .unpack(into: volume.root + "/copy", like: volume.root + "/db", []) {
+                    defer { rest = rest.dropFirst(3_000) }
+                    return Array(rest.prefix(3_000))
+                }
+        }
+    }
+
+    @Test func anArchiveComesBackWholeOrIsRefused() throws {
+        let volume = try TestVolume(
+            "seq 2000 >f; ln f g; mkdir d; ln -s ../f d/l; truncate -s 9M hole")
+        var archive: [UInt8] = []
+        try ArchiveWriter.pack(volume.root + "/db") { archive += $0 }
+        var generator = SeededGenerator(seed: 1, name: "damage")
+        for _ in 0..<40 {
+            var changed = archive
+            changed[Int(generator.below(UInt64(archive.count)))] ^= 1 << generator.below(8)
+            #expect(unpack(changed, in: volume).contains("the archive"))
+        }
+        let end = try #require(archive.dropLast(512).lastIndex { $0 != 0 })
+        for size in stride(from: 512, to: end + 512, by: 512) {
+            #expect(unpack(Array(archive.prefix(size)), in: volume).contains("damaged"), "\(size)")
+        }
+        #expect(unpack(archive, in: volume) == "none")
+        #expect(
+            try volume.sh("diff -r db copy/data; stat -c %h copy/data/g; stat -c %b copy/data/hole")
+                == "2 0")
+    }
+
+    @Test(arguments: [
+        ("tar cf a.tar -C db f", false, "none"),
+        ("tar czf a.tar -C db f", false, "decompress it first"),
+        ("seq 1000 >a.tar", false, "not a tar archive"),
+        ("echo short >a.tar", false, "damaged"),
+        ("head -c 10240 /dev/zero >a.tar", false, "damaged"),
+        ("tar c db >a.tar; tar c db >>a.tar", false, "data after its end"),
+        ("tar cPf a.tar -C db f --transform 's|f|../../out/f|'", true, "path that leaves"),
+        (#"tar cPf a.tar -C db f --transform "s|f|$PWD/out/f|""#, true, "path that leaves"),
+        (
+            "ln db/f db/g; tar cPf a.tar -C db f g --transform 's|f|../../db/f|RS'", true,
+            "path that leaves"
+        ),
+        (
+            "ln -s $PWD/out db/l; tar cf a.tar -C db l f --transform 's|^f|l/f|'", true,
+            "through a link"
+        ),
+        ("ln -s ../out db/l; tar cf a.tar -C db l", false, "link that leaves"),
+        ("ln -s . db/m; ln -s m/.. db/l; tar cf a.tar -C db l m", false, "link that leaves"),
+        ("ln -s /run/mysqld.sock db/l; tar cf a.tar -C db l", true, "none"),
+    ])
+    func foreignArchivesStayInsideTheVolume(_ script: String, _ isTrusted: Bool, _ message: String)
+        throws
+    {
+        let volume = try TestVolume("echo 1 >f; cd ..; mkdir out; " + script)
+        let result = unpack(
+            try SmallFile.read(volume.root + "/a.tar", limit: 1 << 20), in: volume,
+            isTrusted: isTrusted)
+        #expect(result.contains(message))
+        #expect(try volume.sh("ls out; cat db/f") == "1")
+    }
+}
