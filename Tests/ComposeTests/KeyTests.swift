@@ -161,6 +161,20 @@ import UnitFiles
         #expect(message.hasPrefix("compose.yaml:2: ") && message.contains(text), "\(message)")
     }
 
+    @Test func aVolumesOptionsApplyToItsServices() throws {
+        let (keys, volume) = (
+            "volumes: ['a:/a'], x-martlet: {backup_command: date +%n}", "volumes: {a: {x-martlet: "
+        )
+        try Converted(web: keys, volume + "{standby: true, backup: 6h}}}").expect(
+            "Standby=yes | Backup=6h | BackupCommand=date +%%n")
+        #expect(
+            refusal { try Converted(web: keys, volume + "{standby: soon}}}") }.hasPrefix(
+                "compose.yaml:3: "))
+        #expect(
+            refusal { try Converted(web: keys, volume + "{pack: true}}}") }.contains(
+                "expected standby or backup"))
+    }
+
     @Test func wordsSurviveTheUnitsSyntax() throws {
         let unit = try Converted(web: #"command: ["", ";", "$$A %i", "\"'\\", "a\nb"]"#).unit()
         let words = UnitWords(try #require(UnitFile(unit.text).value("Container", "Exec"))).texts

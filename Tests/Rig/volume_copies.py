@@ -24,7 +24,9 @@ def home(name):
 
 def next_standby(name, after=0):
     """The row of a standby copy that was made after this time."""
-    found = until("there is a new standby copy", lambda: [row for row in rows(name, "standby") if row["copied"] > after])
+    found = until(
+        "there is a new standby copy", lambda: [row for row in rows(name, "standby") if row["copied"] > after]
+    )
     return found[0]
 
 

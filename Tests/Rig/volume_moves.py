@@ -3,10 +3,12 @@
 n1 is the member, and n2 and n3 are workers. The tests run in order.
 """
 
+import base64
 import contextlib
 import io
 import json
 import os
+import re
 import tarfile
 import time
 
@@ -28,7 +30,12 @@ Volume=notes-index:/index
 [X-Martlet]
 BackupCommand=echo dumped >/data/dump
 """
-LEDGER = "[Service]\nDynamicUser=yes\nStateDirectory=ledger\nExecStart=sh -ec 'date >>$STATE_DIRECTORY/log; sleep 9999'\n"
+LEDGER = """\
+[Service]
+DynamicUser=yes
+StateDirectory=ledger
+ExecStart=sh -ec 'date >>$STATE_DIRECTORY/log; sleep 9999'
+"""
 
 
 def on_host(name, path):
@@ -72,9 +79,12 @@ def setup():
     martlet("machine", "cordon", "n1", "n3")
     martlet("unit", "start", save("notes.container", NOTES), save("ledger.service", LEDGER))
     martlet("machine", "uncordon", "n1", "n3")
-    sh("n2", f"""cd {DATA}; chown 70:71 .; chmod 750 .; mkdir files; cd files; head -c 5000000 /dev/urandom >big
+    sh(
+        "n2",
+        f"""cd {DATA}; chown 70:71 .; chmod 750 .; mkdir files; cd files; head -c 5000000 /dev/urandom >big
         echo a >owned; chown 1234:5678 owned; chmod 4750 owned; ln owned linked; ln -s /run/db.sock socket
-        truncate -s 100M hole; mkfifo pipe; echo b >'a b"$(c)'""")
+        truncate -s 100M hole; mkfifo pipe; echo b >'a b"$(c)'""",
+    )
     os.setxattr(on_host("n2", DATA) / "files/owned", "user.colour", b"red")
     global FILES
     FILES = listing("n2")
@@ -88,10 +98,22 @@ def test_a_target_without_space_leaves_the_unit_running():
     assert home("notes") == "n2" and sh("n2", "systemctl show -p MainPID notes") == process
 
 
+def send_with_a_wrong_secret():
+    """What n1 gets when it repeats the task that n3 is receiving for, as SEND_STOPPED to n3."""
+    task = base64.b64decode(sh("n3", "pgrep --full --list-full 'volume [r]eceive'").split()[-1])
+    fields = {7: b"n3", 8: b"10.99.0.3:2385", 9: task[2 : 2 + task[1]], 10: b"x" * 32}
+    task += b"\x10\x03" + b"".join(bytes([number << 3 | 2, len(value)]) + value for number, value in fields.items())
+    frame = base64.b64encode(len(task).to_bytes(4, "little") + task).decode()
+    config = sh("n1", "cat /etc/martlet/cluster.conf")
+    tls = " ".join(re.search(rf"{name}-file = (.*)", config)[1] for name in ("cert", "key", "ca"))
+    return sh("n1", f"echo {frame} | base64 -d | martlet-scheduler volume run {tls} | tr -cd ' -~'")
+
+
 def test_a_slow_move_shows_its_progress_and_can_be_cancelled():
     martlet("volume", "move", "notes", "n3", "--rate", "100KiB", "--no-block")
     until("it has made progress", lambda: "copying to 'n3' (" in martlet("volume", "list").stdout)
     assert "another operation is copying" in martlet("volume", "move", "notes", "n1", code=1).stderr
+    assert "'n3' expects no such copy" in send_with_a_wrong_secret()
     martlet("volume", "cancel", "notes")
     until("nothing is left of it", lambda: not sh("n3", f"ls {VOLUMES}/.martlet-copies/notes"))
     until("rsync has ended", lambda: node("n2", "pgrep", "rsync", check=False).returncode)
@@ -184,7 +206,10 @@ def test_a_promotion_asks_and_the_old_copy_is_set_aside():
     assert "the copy on 'n2' is from" in martlet("volume", "promote", "notes", code=2).stderr
     martlet("volume", "promote", "notes", "--yes")
     assert home("notes") == "n2" and sh("n2", f"cat {DATA}/files/owned") == "z"
+    rig("cut", "n3", "n1")
     rig("start", "n3")
+    until("it waits for the store", lambda: "may have been promoted" in sh("n3", "journalctl -u martlet-scheduler"))
+    rig("heal", "n3", "n1")
     until("its copy is set aside", lambda: kept_copies("n3", "notes") and not sh("n3", "podman volume ls --quiet"))
     assert lines("n3", kept_copies("n3", "notes")[0]) == last and ("n3", "diverged") in states("notes")
 
@@ -200,6 +225,35 @@ def test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted():
     rig("heal", "n2")
     until("its copy is set aside", lambda: not sh("n2", "podman volume ls --quiet"))
     assert lines("n2", kept_copies("n2", "notes")[0]) == last
+
+
+@slow
+def test_the_standby_of_a_deleted_volume_outlives_its_empty_successor():
+    martlet("unit", "start", save("till.service", LEDGER.replace("ledger", "till") + "[X-Martlet]\nStandby=3s\n"))
+    source, standby = home("till"), next_standby("till")["machine"]
+    martlet("unit", "stop", "till")
+    first = sh(source, "cat /var/lib/till/log; mv /var/lib/private/till /var/tmp; rm /var/lib/till")
+    (third,) = {"n1", "n2", "n3"} - {source, standby}
+    assert "does not exist" in martlet("volume", "move", "till", third, code=1).stderr
+    martlet("unit", "start", "till")
+    until("the last copy is set aside", lambda: (standby, "diverged") in states("till"))
+    martlet("volume", "promote", "till", "--from", standby, "--yes")
+    assert sh(standby, "head -n 1 /var/lib/till/log") == first
+
+
+@slow
+def test_a_restored_store_does_not_start_the_unit_empty_where_it_was():
+    source = home("ledger")
+    target, backup = "n2" if source != "n2" else "n3", FOLDER / "before.backup"
+    martlet("store", "backup", backup)
+    martlet("volume", "move", "ledger", target)
+    martlet("cluster", "recover", FOLDER / "cluster", "--backup", backup, "--overwrite", "--yes")
+    advice = f"martlet volume abandon ledger --use {target}"
+    until("it says where the data is", lambda: advice in martlet("health", code=None).stdout)
+    assert sh(source, "find /var/lib -maxdepth 1 -name ledger") == ""
+    martlet(*advice.split()[1:], "--yes")
+    until("it runs", lambda: node(target, "systemctl", "is-active", "ledger", check=False).returncode == 0)
+    assert int(sh(target, "wc -l </var/lib/ledger/log")) > 1
 
 
 if __name__ == "__main__":

@@ -25,7 +25,9 @@ def sql(*statements):
 
 
 def show(title, values, unit):
-    print(f"{title}: {statistics.median(values):.2f} {unit} ({', '.join(f'{value:.2f}' for value in values)})", flush=True)
+    print(
+        f"{title}: {statistics.median(values):.2f} {unit} ({', '.join(f'{value:.2f}' for value in values)})", flush=True
+    )
 
 
 def outage(action):
@@ -39,7 +41,9 @@ def outage(action):
 
 def move(target):
     """Returns the seconds of all passes before the units stop."""
-    with subprocess.Popen(command("volume", "move", NAME, target), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as cli:
+    with subprocess.Popen(
+        command("volume", "move", NAME, target), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
+    ) as cli:
         times = {" ".join(line.split()[1:3]): time.monotonic() for line in cli.stderr}
     assert cli.returncode == 0, times
     until("the old copy is deleted", lambda: states(VOLUME) == [(target, "current")])
@@ -75,7 +79,8 @@ def time_moves(rounds):
 def scatter(pages):
     """A command that overwrites random pages of the large table's file, which is not read again."""
     path = f"{VOLUMES}/{VOLUME}/_data/data/" + sql("SELECT pg_relation_filepath('big')")
-    return f"shuf -i 1-{ROWS - 1} -n {pages} | xargs -I N dd if=/dev/urandom of={path} bs=8k count=1 seek=N conv=notrunc status=none"
+    one = f"dd if=/dev/urandom of={path} bs=8k count=1 seek=PAGE conv=notrunc status=none"
+    return f"shuf -i 1-{ROWS - 1} -n {pages} | xargs -I PAGE {one}"
 
 
 def start_steady_writes():
@@ -103,7 +108,11 @@ def time_standby(rounds):
 def main(rounds):
     SHOP.boot()
     SHOP.deploy()
-    print("database:", sql(FILL, "VACUUM FREEZE big", "CHECKPOINT", "SELECT pg_database_size('postgres')").split()[-1], "bytes")
+    print(
+        "database:",
+        sql(FILL, "VACUUM FREEZE big", "CHECKPOINT", "SELECT pg_database_size('postgres')").split()[-1],
+        "bytes",
+    )
     time_moves(rounds)
     time_standby(rounds)
 

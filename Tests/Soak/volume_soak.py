@@ -1,4 +1,4 @@
-"""The sample application's database moves, switches and comes back from a bucket, under load. The tests run in order."""
+"""The sample application's database moves and comes back from a bucket, under load. The tests run in order."""
 
 import json
 import os
@@ -18,7 +18,7 @@ SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
 VOLUME, NAME = "shop_pgdata", "shop:shop_pgdata"
 NODES = ["n1", "n2", "n3", "n4"]
 SEED = int(os.environ.get("MARTLET_SOAK_SEED") or time.time())
-PHASES = ["preparing", "copying to", "stopping", "copying the rest", "switching", "starting"]
+PHASES = ["preparing", "copying to", "stopping", "copying the rest", "switching", "waiting for the units"]
 CHECK = """
     postgres -c unix_socket_directories=/tmp -c fsync=off >&2 &
     until pg_isready --quiet; do kill -0 $!; usleep 100000; done

@@ -11,6 +11,7 @@ final class Bench {
     private(set) var tasks: [String: [VolumeTask]] = [:]
     var (cluster, term) = (UInt64(1), Int64(1))
     var failing: VolumeAction?
+    var isPermanent = true
     var isHealthy = true
     private var work = VolumeWork()
     private var controller = VolumeController()
@@ -85,7 +86,7 @@ final class Bench {
         let reports = (list?.tasks ?? []).map {
             VolumeTaskReport(
                 name: $0.name, done: $0.action != failing,
-                failure: $0.action == failing ? "no space" : "", permanent: true)
+                failure: $0.action == failing ? "no space" : "", permanent: isPermanent)
         }
         work.apply(
             KeyValue(key: SystemKeys.volumeReports + machine),

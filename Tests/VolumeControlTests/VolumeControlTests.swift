@@ -24,6 +24,7 @@ import Wire
         #expect(
             bench.last?.activity.hasSuffix("the earlier copy is kept, but 'db.service' is failed")
                 == true)
+        #expect(throws: RequestError.self) { try bench.request.move(to: "m2") }
         bench.isHealthy = true
         bench.run()
         #expect(bench.copies == [] && bench.view.volumes?.count == 1 && bench.tasks.isEmpty)
@@ -204,5 +205,41 @@ import Wire
             UnitFile("[Service]\nStateDirectory=db\n[X-Martlet]\n\(option)\n"),
             of: try UnitName("db"), &faults)
         #expect(faults.first?.message.contains(message) == true)
+    }
+
+    @Test func aHalfDoneRestoreHoldsTheUnitUntilItEndsOrTheMachineIsLost() throws {
+        let bench = Bench("Standby=1h")
+        bench.run()
+        (bench.failing, bench.isPermanent) = (.install, false)
+        bench.submit(try bench.request.restore([bench.request.volume]))
+        bench.run(100)
+        #expect(bench.last?.phase == .installing && bench.view.units(on: "m1") == [])
+        bench.apply(.machine("m1", MachineRecord(id: "installed again")))
+        #expect(MachineVolumes(on: "m2", bench.view).refusal?.contains("the only copy") == true)
+        bench.failing = nil
+        bench.submit(try bench.request.promote(from: nil).0)
+        bench.run()
+        #expect(bench.view.units(on: "m2") == ["db.service"])
+    }
+
+    @Test func unitsThatShareOrContainADirectoryBelongTogether() {
+        let files = ["a": "app\n[X-Martlet]\nStandby=yes", "b": "app/db", "c": "app", "d": "apple"]
+            .map {
+                ($0 + ".service", "[Service]\nStateDirectory=\($1)\n")
+            }
+        #expect(
+            VolumeGroup.unitsWithStandby(among: .init(uniqueKeysWithValues: files)) == [
+                "a.service", "b.service", "c.service",
+            ])
+    }
+
+    @Test func aMoveWhoseSourceIsLostDoesNotHoldUpThePromotion() throws {
+        let bench = Bench("Standby=1h promote=2h")
+        bench.run()
+        bench.submit(try bench.request.move(to: "m3"))
+        bench.run(until: .finishing)
+        bench.apply(.machine("m1", nil))
+        bench.run(70)
+        #expect(bench.home == "m2")
     }
 }

@@ -36,12 +36,12 @@ extension CommandContext {
         }
         return true
     }
+}
 
+extension ClusterView {
     /// `verb` is what the command does to the machine.
-    package func refuseToDropVolumes(of machine: String, _ view: ClusterView, _ verb: String)
-        throws(CommandError)
-    {
-        guard let reason = MachineVolumes(on: machine, view).refusal else { return }
+    package func refuseToDropVolumes(of machine: String, _ verb: String) throws(CommandError) {
+        guard let reason = MachineVolumes(on: machine, self).refusal else { return }
         throw .failed("cannot \(verb) '\(machine)': \(reason), or add --force".printable)
     }
 }

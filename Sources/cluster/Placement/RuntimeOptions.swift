@@ -7,8 +7,6 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var health: HealthPolicy?
     package var isExclusive = false
     package private(set) var isJob = false
-    /// A standby copy may take over while this machine is away.
-    package private(set) var hasStandby = false
     package var secrets: [String] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.
@@ -38,7 +36,6 @@ package struct RuntimeOptions: Equatable, Sendable {
         var faults: [UnitFault] = []
         let unitSpec = UnitSpec(file, of: name, &faults)
         retry = unitSpec.retry
-        hasStandby = unitSpec.standby != nil
         health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
         isExclusive = unitSpec.isExclusive
         isJob = unitSpec.isJob

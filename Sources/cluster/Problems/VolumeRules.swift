@@ -17,6 +17,7 @@ extension ClusterView {
                 after: Limits.standbySlack)
         }
         return old + missingStandbys.map { $0.excused(if: reboots.isAnyUnderWay) } + stuck
+            + volumeTransfers.copies.compactMap(vanished)
             + volumeTransfers.backups.compactMap { finding(of: $0, at: now) }
     }
 
@@ -51,6 +52,21 @@ extension ClusterView {
                 "standby", .standbyTooOld, copy.contents, cause + (reason.map { ": \($0)" } ?? ""))
         )
         .excused(if: reboots.isAnyUnderWay)
+    }
+
+    /// A standby copy shows that the volume has existed.
+    private func vanished(_ copy: VolumeCopy) -> Finding? {
+        guard copy.role == .standby, let inventory = machines[copy.source]?.inventory,
+            !inventory.truncated,
+            !inventory.volumes.contains(where: { usage in
+                copy.contents.volumes.contains { $0.volume == usage.volume }
+            })
+        else { return nil }
+        let cause = "is not found on '\(copy.source)', and has a standby copy on '\(copy.machine)'"
+        return Finding(
+            problem(
+                "volume", .volumeLost, copy.contents, cause, run: remedy(forLost: copy.contents)),
+            after: Limits.standbySlack)
     }
 
     private var missingStandbys: [Finding] {

@@ -36,7 +36,9 @@ struct AutomaticOperations {
         let open = draft.transfers.operations(on: group.data).filter { !$0.isOver }
         guard group.isOnline(view.machines) else {
             let absence = draft.duration(of: "offline \(group.machine)")
-            if let standby, open.isEmpty { promote(standby, of: group, absence) }
+            if let standby, open.allSatisfy(\.awaitsSource) {
+                promote(standby, of: group, absence)
+            }
             return
         }
         guard open.allSatisfy({ $0.kind == .replicate }) else { return }

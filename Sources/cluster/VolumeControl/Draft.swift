@@ -135,17 +135,7 @@ final class Draft {
 
     /// Why the group does not work on its machine; nil once it has done so for a while.
     func doubt(about group: VolumeGroup) -> String? {
-        for unit in view.runningUnits(of: group) {
-            guard let location = location(of: unit, on: group.machine) else {
-                return "'\(unit)' is pending" + (view.verdicts[unit].map { ": \($0.reason)" } ?? "")
-            }
-            let (condition, detail) = (
-                health.condition(of: unit, location), health.detail(of: unit, location)
-            )
-            guard condition == .healthy || condition == .exited else {
-                return "'\(unit)' is \(condition.rawValue)" + (detail.isEmpty ? "" : ": \(detail)")
-            }
-        }
+        if let fault = view.fault(of: group, health) { return fault }
         let isProven = duration(of: "healthy \(group.data.id) \(group.machine)") >= Limits.proof
         return isProven ? nil : "the units have only just started"
     }

@@ -18,6 +18,10 @@ struct Handover {
             progress: operation.progress, cluster: operation.cluster)
     }
 
+    private var isFenced: Bool {
+        draft.group(of: operation.contents, on: operation.source).map(draft.isFenced) ?? false
+    }
+
     /// Deletes the records of earlier automatic attempts.
     func forgetFailures() {
         for old in draft.transfers.operations(on: operation.contents)
@@ -27,16 +31,21 @@ struct Handover {
     }
 
     /// The target reuses the files of its last standby copy for the next.
-    func recordStandby() {
+    /// That of a volume which was deleted since is all that is left of it.
+    func recordStandby(isRecreated: Bool) {
         var copy = copyOnTarget(.standby)
         // The source's clock may be wrong.
         copy.time = min(max(operation.progress?.frozenAt ?? 0, operation.since), draft.context.time)
-        copy.fenced =
-            draft.group(of: operation.contents, on: operation.source).map(draft.isFenced) ?? false
+        copy.fenced = isFenced
         for old in draft.transfers.copies(of: operation.contents) where old.role == .standby {
             copy.reboot = old.reboot
-            old.machine == copy.machine
-                ? draft.delete(old) : draft.change(old) { $0.role = .discarded }
+            if isRecreated, old.contents.volumes == copy.contents.volumes {
+                draft.change(old) { $0.role = .diverged }
+            } else if old.machine == copy.machine {
+                draft.delete(old)
+            } else {
+                draft.change(old) { $0.role = .discarded }
+            }
         }
         draft.put(copy)
         forgetFailures()
@@ -58,6 +67,7 @@ struct Handover {
         var old = copyOnTarget(operation.kind == .move ? .previous : .diverged)
         (old.id, old.place, old.source) = (operation.id, .inPlace, operation.target)
         (old.machine, old.machineID) = (operation.source, operation.sourceID)
+        old.fenced = isFenced
         draft.put(old)
     }
 
@@ -82,6 +92,7 @@ struct Handover {
             draft.change(copy) {
                 if operation.kind == .move, $0.machine != operation.target {
                     $0.source = operation.target
+                    $0.progress?.frozenAt = 0
                 } else if operation.kind != .move, operation.needsLostSource || $0.role == .previous
                 {
                     $0.role = .diverged

@@ -34,8 +34,12 @@ package struct MachineVolumes {
             return
                 "it has the only copy of '\(name)'. Run 'martlet volume restore \(name)' or '\(binding.abandonCommand)' first"
         }
-        return standbys.first { view.machines[$0.source] == nil }.map {
-            "it has the only copy of '\($0.contents.name)' besides that on '\($0.source)', which is offline. Wait for one of them"
+        let lost = view.volumeGroups.first {
+            !$0.isOnline(view.machines)
+                && view.volumeTransfers.standby(of: $0.data)?.machine == machine
+        }
+        return lost.map {
+            "it has the only copy of '\($0.data.name)' besides that on '\($0.machine)', which is lost or offline. Promote it first"
         }
     }
 
@@ -64,7 +68,8 @@ package struct MachineVolumes {
                 !failures.contains(where: { $0.contents.isRelated(to: data) })
             else { return nil }
             let operation = view.volumeTransfers.operations(on: data).last { !$0.isOver }
-            return "\(data.names): \(operation?.activity ?? "waiting for its turn")"
+            let subject = operation?.kind == .replicate ? "the standby copy of " : ""
+            return "\(subject)\(data.names): \(operation?.activity ?? "waiting for its turn")"
         }
     }
 

@@ -73,7 +73,9 @@ struct OperationSteps {
             return "'\(source)' is back with the current copy"
         }
         if operation.target != source,
-            let other = draft.records(of: data, on: operation.target).first
+            let other = draft.view.volumes?.first(where: {
+                $0.machine == operation.target && !$0.abandoned && data.overlaps($0)
+            })
         {
             return "'\(other.unit)' keeps its own '\(other.name)' on '\(operation.target)'"
         }
@@ -148,7 +150,9 @@ struct OperationSteps {
         let waited = draft.duration(of: operation)
         guard operation.failures == 0 || waited >= Limits.retryPause else { return }
         let other = draft.transfers.operations.first {
-            $0.isUnderWay && $0.phase != .starting && $0.contents.overlaps(operation.contents)
+            $0.isUnderWay && $0.phase != .starting
+                && !($0.isIrreversible && operation.needsLostSource)
+                && $0.contents.overlaps(operation.contents)
                 && [$0.source, $0.target].contains(
                     where: [operation.source, operation.target].contains)
         }
@@ -182,13 +186,21 @@ struct OperationSteps {
         let machine =
             [.copying, .finishing].contains(operation.phase) ? operation.source : operation.target
         let task = operation.phase == .preparing ? operation.receiverName : operation.taskName
-        guard let report = draft.work.report(task, by: machine) else {
-            guard draft.duration(of: "silent \(task)") >= Limits.silence, !operation.isIrreversible
-            else { return }
+        guard let report = draft.work.report(task, by: machine), absentMachine(operation) == nil
+        else {
+            guard !operation.isIrreversible else {
+                return draft.change(operation) { $0.reason = absentMachine(operation) ?? $0.reason }
+            }
+            guard draft.duration(of: "silent \(task)") >= Limits.silence else { return }
             return retry(operation, "the scheduler of '\(machine)' does not take up its task")
         }
         guard report.failure.isEmpty else {
             let reason = "on '\(machine)': \(report.failure)"
+            if operation.isIrreversible, !report.permanent {
+                // The volume's place may be empty, so the units stay held until an attempt ends well or is undone.
+                guard draft.duration(of: operation) >= Limits.upkeepRetry else { return }
+                return draft.enter(.installing, operation, reason: reason)
+            }
             let isFinal = report.permanent || operation.phase == .installing
             return isFinal ? fail(operation, reason) : retry(operation, reason)
         }
@@ -197,7 +209,8 @@ struct OperationSteps {
         guard report.done else { return draft.change(operation) { $0 = next } }
         switch operation.phase {
         case .preparing: draft.enter(.copying, next)
-        case .copying where operation.kind == .replicate: Handover(next, draft).recordStandby()
+        case .copying where operation.kind == .replicate:
+            Handover(next, draft).recordStandby(isRecreated: report.setAside)
         case .copying: draft.enter(.stopping, next)
         case .finishing: draft.enter(.installing, next)
         default:
@@ -227,7 +240,7 @@ struct OperationSteps {
 
     private func retry(_ operation: VolumeOperation, _ reason: String) {
         var next = operation
-        next.failures += 1
+        next.failures = min(operation.failures, Limits.attempts) + 1
         let isUndone = operation.phase == .installing && operation.kind == .restore
         guard next.failures < Limits.attempts, !isUndone else { return fail(next, reason) }
         if operation.phase == .installing { cleanUp(operation) }
@@ -265,4 +278,9 @@ extension VolumeOperation {
 
     /// The machine may have replaced its own current copy already, so only its report ends this.
     var isIrreversible: Bool { phase == .installing && source == target && !needsLostSource }
+
+    /// While its source is offline, a promotion or a restore may overtake it.
+    var awaitsSource: Bool {
+        isIrreversible || phase == .starting || phase == .requested && !needsLostSource
+    }
 }

@@ -53,6 +53,7 @@ struct TaskLists {
 
     private func tasks(of operation: VolumeOperation) -> [(machine: String, VolumeTask)] {
         var task = VolumeTask(name: operation.taskName, data: operation.data, copy: operation.copy)
+        guard draft.view.machines.has(operation.target, id: operation.targetID) else { return [] }
         if operation.phase == .installing {
             (task.action, task.otherCopy) = (.install, operation.id &+ 1)
             return [(operation.target, task)]
@@ -68,6 +69,11 @@ struct TaskLists {
             operation.kind == .replicate
             ? .sendFrozen : operation.phase == .copying ? .send : .sendStopped
         task.data?.units = group.data.units
+        let standby = draft.transfers.standby(of: group.data)
+        task.otherCopy = standby?.progress?.frozenAt ?? 0
+        // A drain also moves the volumes of units that have never run.
+        task.preserves =
+            !operation.automatic || standby != nil || draft.transfers.backup(of: group.data) != nil
         (task.peer, task.peerTask, task.secret) = (operation.target, receiver.name, receiver.secret)
         (task.address, task.rate) = (
             draft.view.machines[operation.target]?.listen ?? "", operation.rate

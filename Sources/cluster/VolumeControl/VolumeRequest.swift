@@ -1,5 +1,6 @@
 internal import Base
 package import ClusterModel
+internal import Problems
 internal import UnitFiles
 package import Volumes
 package import Wire
@@ -41,8 +42,8 @@ package struct VolumeRequest {
         (group, self.volume, self.view) = (chosen[0], volume, view)
     }
 
-    package init(_ group: VolumeGroup, in view: ClusterView) {
-        (self.group, volume, self.view) = (group, group.data.volumes[0], view)
+    package init(_ group: VolumeGroup, _ volume: VolumeName? = nil, in view: ClusterView) {
+        (self.group, self.volume, self.view) = (group, volume ?? group.data.volumes[0], view)
     }
 
     package var isOnline: Bool { group.isOnline(view.machines) }
@@ -82,7 +83,7 @@ package struct VolumeRequest {
 
     package var isReadyForBackup: Bool {
         isOnline && open == nil && group.exists(view.machines)
-            && view.machines[group.machine]?.copiesVolumes == true
+
     }
 
     /// The instances of a template each have their own data under one name.
@@ -100,7 +101,7 @@ package struct VolumeRequest {
     }
 
     private func checkIdle(_ verb: String) throws(RequestError) {
-        guard let open, open.phase != .starting else { return }
+        guard let open, open.phase != .starting, isOnline || !open.awaitsSource else { return }
         throw refusal(
             verb,
             "another operation is \(open.activity). Wait for it, or run 'martlet volume cancel \(single.name)'"
@@ -126,7 +127,10 @@ package struct VolumeRequest {
         if let open, open.kind == .move, open.target == target, !open.cancel { return open }
         try checkIdle("move")
         try checkOnline("move")
-        guard target != group.machine else { return nil }
+        guard target != group.machine else {
+            guard let fault = view.fault(of: group, UnitConditions(view)) else { return nil }
+            throw .failed("'\(single.name)' is on '\(target)' already, but \(fault)")
+        }
         if let obstacle = VolumeTargets(view).obstacle(to: group, on: target) {
             throw refusal("move", obstacle)
         }
@@ -150,7 +154,7 @@ package struct VolumeRequest {
                 machine.map { "'\($0)' keeps no copy aside. Try 'martlet volume list'" }
                     ?? "it has no standby copy. Try 'martlet volume restore \(single.name)'")
         }
-        guard machine != nil || !isOnline else {
+        guard machine != nil || !isOnline || !group.exists(view.machines) else {
             throw refusal(
                 "promote",
                 "'\(group.machine)' is online with newer data. 'martlet volume move \(single.name) "
@@ -164,18 +168,27 @@ package struct VolumeRequest {
         operation.data?.volumes.removeAll { !copy.contents.volumes.contains($0) }
         guard copy.machine == group.machine || !isOnline || operation.data == group.data else {
             throw refusal(
-                "promote", "the copy on '\(copy.machine)' has only \(copy.contents.names)")
+                "promote",
+                "the copy on '\(copy.machine)' is of \(copy.contents.names) alone, and the units have other volumes. Move them to '\(copy.machine)' first"
+            )
         }
         operation.copy = copy.id
         return (operation, copy)
     }
 
     /// Data is restored where it is. If that machine is lost, it joins the units' other volumes.
-    package func restore(_ volumes: [VolumeName]) throws(RequestError) -> VolumeOperation {
-        try checkIdle("restore")
+    package func restore(_ volumes: [VolumeName], verb: String = "restore") throws(RequestError)
+        -> VolumeOperation
+    {
+        try checkIdle(verb)
         var target = group.machine
         if isOnline {
-            try checkOnline("restore")
+            try checkOnline(verb)
+        } else if let anchor = group.anchor {
+            throw refusal(
+                verb,
+                "\(anchor). Give that up with 'martlet volume abandon \(single.name)', and then restore the volume"
+            )
         } else {
             let sibling = view.volumes?.first {
                 !$0.abandoned && group.data.units.contains($0.unit)
@@ -185,7 +198,7 @@ package struct VolumeRequest {
                 ?? VolumeTargets(view).choose(for: group, near: group.machine)
             {
             case .machine(let name): target = name
-            case .refused(let reason): throw refusal("restore", reason)
+            case .refused(let reason): throw refusal(verb, reason)
             }
         }
         var operation = VolumeOperation(.restore, of: group, to: target, in: view)

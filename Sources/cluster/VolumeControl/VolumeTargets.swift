@@ -45,7 +45,7 @@ package final class VolumeTargets {
         guard !view.isEmptying(name) else { return "'\(name)' is being drained" }
         let isTaken =
             name != group.machine
-            && records[name]?.contains { !$0.abandoned && group.data.contains($0) } == true
+            && records[name]?.contains { !$0.abandoned && group.data.overlaps($0) } == true
             || copies[name]?.contains {
                 $0.role == .standby && $0.contents.overlaps(group.data)
                     && !$0.contents.isRelated(to: group.data)
@@ -100,28 +100,5 @@ package final class VolumeTargets {
             ?? .refused(
                 reason.map { "no other machine can take it: \($0)" } ?? "no other machine is online"
             )
-    }
-}
-
-extension ClusterView {
-    /// Whether `machine drain --move-volumes` is in force.
-    func isEmptying(_ machine: String) -> Bool {
-        marks[machine].map { $0.draining && $0.movesVolumes } ?? false
-    }
-
-    /// The leader gives a reason only to the machine whose turn it is.
-    func holdsRebootLock(_ machine: String) -> Bool {
-        rebootLocks[machine].map { !$0.keepsUnits && ($0.granted != 0 || !$0.reason.isEmpty) }
-            ?? false
-    }
-
-    /// Those of the group's units that should be running all the time.
-    package func runningUnits(of group: VolumeGroup) -> [String] {
-        group.data.units.filter { unit in
-            guard group.specs[unit]?.isJob == false, let desired = desiredState(of: unit),
-                desired.target == .launched, let name = UnitName(exactly: unit)
-            else { return false }
-            return desiredStates[unit] != nil || desired.covers(name)
-        }
     }
 }

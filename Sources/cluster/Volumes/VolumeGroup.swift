@@ -20,11 +20,24 @@ package struct VolumeGroup: Equatable, Sendable {
             var seen: Set<[UInt8]> = []
             return $0.value.compactMap { record -> VolumeGroup? in
                 guard !seen.contains(record.key) else { return nil }
-                let group = ties.closure(of: [record], withFormerVolumes: true)
+                let group = ties.closure(of: [record], forCopy: true)
                 seen.formUnion(group.map(\.key))
                 return VolumeGroup(group, ties)
             }
         }
+    }
+
+    /// Those of one machine's units, by their files, for which a standby copy may take over.
+    package static func unitsWithStandby(among files: [String: String]) -> Set<String> {
+        guard files.values.contains(where: { $0.contains("Standby") }) else { return [] }
+        let records = files.flatMap { unit, text -> [VolumeRecord] in
+            guard let name = try? UnitName(unit) else { return [] }
+            return UnitSpec(text, of: name).volumes.map {
+                VolumeRecord(
+                    name: $0.resolved(for: name).name, kind: VolumeKind($0.kind), unit: unit)
+            }
+        }
+        return Set(all(records, files: files).filter { $0.standby != nil }.flatMap(\.data.units))
     }
 
     private init(_ records: [VolumeRecord], _ ties: VolumeTies) {

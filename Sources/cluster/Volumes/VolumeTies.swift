@@ -5,12 +5,16 @@ internal import Wire
 struct VolumeTies {
     private let byUnit: [String: [VolumeRecord]]
     private let byVolume: [[String]: [VolumeRecord]]
+    private let directories: [VolumeRecord]
     private(set) var specs: [String: UnitSpec] = [:]
     private var neighbours: [String: [String]] = [:]
 
     init(_ records: [VolumeRecord], _ files: [String: String]) {
         byUnit = Dictionary(grouping: records, by: \.unit)
         byVolume = Dictionary(grouping: records) { [$0.namespace, "\($0.kind.rawValue)", $0.name] }
+        directories =
+            records.contains { $0.name.contains("/") }
+            ? records.filter { $0.kind == .stateDirectory } : []
         var open = byUnit.keys.sorted()
         while let unit = open.popLast() {
             guard specs[unit] == nil, let name = try? UnitName(unit),
@@ -27,15 +31,19 @@ struct VolumeTies {
     }
 
     /// `records` with all those that would keep their units on the machine. A volume that a unit's file
-    /// no longer names takes that unit's other volumes along only `withFormerVolumes`.
-    func closure(of records: [VolumeRecord], withFormerVolumes: Bool = false) -> [VolumeRecord] {
+    /// no longer names takes that unit's other volumes along only `forCopy`, and so does a
+    /// directory that has another within it.
+    func closure(of records: [VolumeRecord], forCopy: Bool = false) -> [VolumeRecord] {
         var (result, keys, next) = (records, Set(records.map(\.key)), 0)
         var visited: Set<String> = []
         while next < result.count {
             let record = result[next]
             next += 1
             var tied = byVolume[[record.namespace, "\(record.kind.rawValue)", record.name]] ?? []
-            if withFormerVolumes || needs(record) {
+            if forCopy, let volume = record.volume {
+                tied += directories.filter { $0.volume?.overlaps(volume) == true }
+            }
+            if forCopy || needs(record) {
                 tied += group(of: record.unit, &visited).flatMap { byUnit[$0] ?? [] }
             }
             result += tied.filter { keys.insert($0.key).inserted }

@@ -94,7 +94,7 @@ extension VolumeOperation: VolumeSetRecord {
         case .stopping: "stopping the units on '\(source)'"
         case .finishing: "copying the rest to '\(target)', and verifying it"
         case .installing: "switching to the copy on '\(target)'"
-        case .starting: "starting the units on '\(target)'"
+        case .starting: "waiting for the units on '\(target)'"
         case .done: "done"
         case .failed: "failed: \(reason)"
         case .unrecognized: "in a step of a later release"
@@ -108,6 +108,15 @@ extension VolumeCopy: VolumeSetRecord {
 
 extension VolumeBackup: VolumeSetRecord {
     package var key: [UInt8] { key("+backup.\(contents.id)") }
+}
+
+extension UnitVolume {
+    /// Whether both are the same, or one is a state directory within the other.
+    package func overlaps(_ other: UnitVolume) -> Bool {
+        self == other
+            || kind == .stateDirectory && other.kind == kind
+                && (name.hasPrefix(other.name + "/") || other.name.hasPrefix(name + "/"))
+    }
 }
 
 extension VolumeName {
@@ -151,7 +160,11 @@ extension VolumeSet {
 
     /// Whether both would need the same directory on one machine.
     package func overlaps(_ other: VolumeSet) -> Bool {
-        volumes.contains(where: other.volumes.contains)
+        volumes.contains { own in other.volumes.contains { $0.volume.overlaps(own.volume) } }
+    }
+
+    package func overlaps(_ record: VolumeRecord) -> Bool {
+        volumes.contains { record.volume?.overlaps($0.volume) == true }
     }
 
     /// Whether both are about the same data, and not only the same name.

@@ -22,7 +22,7 @@ struct ArchiveReader {
                 try unpack(into: path + "/copy", like: place.data, sandbox) {
                     try Frames.read(from: input)
                 }
-                try Paths.write(path + "/copy/kept")
+                try Paths.write(path + "/copy/staged")
                 try Paths.sync(path)
             }
             for (place, path) in zip(store.places, paths) {

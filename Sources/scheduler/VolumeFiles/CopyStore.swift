@@ -4,8 +4,8 @@ internal import Glibc
 internal import Volumes
 internal import Wire
 
-/// The copies of a task's volumes on this machine. Besides `absent`, a copy can have the markers `kept`,
-/// which protects it from reuse, and `installed`, which has the ID of what it has displaced.
+/// The copies of a task's volumes on this machine. Besides `absent`, a copy can have the markers `kept`
+/// and `staged`, which protect it from reuse, and `installed`, which has the ID of what it has displaced.
 struct CopyStore {
     let task: VolumeTask
     let places: [VolumePlace]
@@ -30,8 +30,20 @@ struct CopyStore {
 
     /// The copies that no record names.
     private func spares(of place: VolumePlace) throws -> [String] {
-        try place.copies().filter {
-            try !task.keep.contains($0) && !Paths.exists(place.copy($0) + "/kept")
+        try place.copies().filter { id in
+            try !task.keep.contains(id)
+                && !["kept", "staged"].contains { try Paths.exists("\(place.copy(id))/\($0)") }
+        }
+    }
+
+    /// Deletes what was unpacked for a command that died before it had asked for the restore.
+    private func removeUnclaimed(of place: VolumePlace) throws {
+        for copy in try place.copies().map(place.copy) {
+            guard let info = Paths.info(copy + "/staged"),
+                time(nil) - info.st_mtim.tv_sec > Limits.staged,
+                try !Paths.exists(copy + "/installed")
+            else { continue }
+            try Paths.rename(copy, to: place.folder + "/scratch-\(id)/" + copy.suffix(16))
         }
     }
 
@@ -76,7 +88,7 @@ struct CopyStore {
 
     // MARK: Switching
 
-    /// Returns whether there was data to set aside. If it fails, all is as before.
+    /// Returns whether there was data to set aside. After a permanent failure, all is as before.
     func install() throws -> Bool {
         try locked {
             guard let id = try resolve(id) else {
@@ -88,8 +100,8 @@ struct CopyStore {
                     try install(place.copy(id), aside, place)
                 }
             } catch {
-                for place in places { try? uninstall(place.copy(id), place) }
-                throw error
+                let left = places.filter { (try? uninstall($0.copy(id), $0)) == nil }
+                throw VolumeFailure("\(error)", isPermanent: left.isEmpty)
             }
             let empty = try asides.filter { try !Paths.exists($0 + "/data") }
             guard empty.count < asides.count else { return false }
@@ -193,6 +205,7 @@ struct CopyStore {
         try Tool.run(
             Tool.transient("Delete a temporary copy of a volume")
                 + ["flock", paths[0], "rm", "-rf", "--one-file-system", "--"] + paths)
+        try places.forEach(removeUnclaimed)
         try body(paths)
     }
 }

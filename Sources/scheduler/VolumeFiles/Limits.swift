@@ -20,4 +20,6 @@ enum Limits {
     static let progress = Instant.Span.seconds(1)
     /// The bytes that are kept of a program's output.
     static let output = 1 << 20
+    /// The seconds for which an unpacked archive waits for its restore.
+    static let staged = 86_400
 }

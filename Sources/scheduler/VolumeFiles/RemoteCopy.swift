@@ -19,6 +19,13 @@ struct RemoteCopy {
             try place.checkLocal()
             try place.checkReplaceable()
         }
+        guard
+            try !store.task.preserves || store.places.contains(where: { try Paths.exists($0.data) })
+        else {
+            throw VolumeFailure(
+                "the \(store.places[0].name.volume) does not exist. See 'martlet volume promote', 'restore' and 'abandon'"
+            )
+        }
         let sender = Sender(store) { index, rsync in
             let manifest = rsync.scan.manifest.encoded
             return try call("\(rsync.isLive ? "live" : "last") \(index)", manifest) { relay in
@@ -39,6 +46,18 @@ struct RemoteCopy {
             "seal", Array(digests.map { $0.map { "\($0)" } ?? "-" }.joined(separator: " ").utf8),
             Tool.run)
         return sender.progress
+    }
+
+    /// Whether a volume was deleted and made again since the last standby copy.
+    func isRecreated() throws -> Bool {
+        let paths = try store.places.map(\.data).filter(Paths.exists)
+        guard store.task.action == .sendFrozen, store.task.otherCopy != 0, !paths.isEmpty else {
+            return false
+        }
+        return try Tool.run(["stat", "--format=%.9W", "--"] + paths).split(separator: "\n").contains
+        {
+            UInt64($0.filter(\.isNumber)) ?? 0 > store.task.otherCopy
+        }
     }
 
     /// `body` gets the command of a `Relay`, which inherits the task and the two frames as a file.

@@ -85,10 +85,12 @@ package enum VolumeHelper {
             switch task.action {
             case .receive: try store.prepare()
             case .send, .sendFrozen, .sendStopped:
-                report.progress = try RemoteCopy(store: store, tls: tls).send {
+                let copy = RemoteCopy(store: store, tls: tls)
+                report.progress = try copy.send {
                     try? Frames.write(
                         VolumeTaskReport(name: task.name, progress: $0).encoded, to: output)
                 }
+                report.setAside = try copy.isRecreated()
             case .install: report.setAside = try store.install()
             case .uninstall: try store.uninstall()
             case .retire: try store.retire()

@@ -67,18 +67,29 @@ final class VolumeRestore {
         if images.restored > 0 {
             session.note("restored \(Formatting.count(images.restored, "blob")) of pushed images")
         }
+
+        var (plan, operations, failures) = (
+            [(VolumeSet, BackupName)](), [VolumeOperation](), [String]()
+        )
+        for group in view.volumeGroups
+        where !group.isOnline(view.machines) && !group.data.volumes.isEmpty {
+            do throws(CommandError) {
+                plan.append((group.data, try choose(for: group, view)))
+            } catch {
+                if group.wantsBackups(hasTarget: true) {
+                    failures.append(error.message)
+                } else {
+                    session.note("warning: \(error.message)")
+                }
+            }
+        }
         if images.missing > 0 {
-            session.note("warning: some pushed images have no backup. See 'martlet health'")
+            failures.append("some pushed images have no backup. See 'martlet health'")
         }
-        let plan = view.volumeGroups.filter {
-            !$0.isOnline(view.machines) && !$0.data.volumes.isEmpty
+        if !plan.isEmpty {
+            try session.confirm(
+                isAgreed, "restore these volumes, without what was written since their backups")
         }
-        .compactMap { group in choose(for: VolumeRequest(group, in: view)).map { (group.data, $0) }
-        }
-        guard !plan.isEmpty else { return [] }
-        try session.confirm(
-            isAgreed, "restore these volumes, without what was written since their backups")
-        var (operations, failures) = ([VolumeOperation](), [String]())
         for (data, name) in plan {
             do throws(CommandError) { operations.append(try begin(data, from: name)) } catch {
                 failures.append("\(data.names): \(error.message)".printable)
@@ -96,21 +107,22 @@ final class VolumeRestore {
         return plan.map(\.0.name)
     }
 
-    private func choose(for request: VolumeRequest) -> BackupName? {
-        let lost = "\(request.group.data.names) was on '\(request.group.machine)'"
-        if let machine = request.machineWithCopy {
-            session.note(
-                "warning: \(lost), and is not restored, because '\(machine)' has a copy. See 'martlet volume list'"
-                    .printable)
-            return nil
+    private func choose(for group: VolumeGroup, _ view: ClusterView) throws(CommandError)
+        -> BackupName
+    {
+        let lost = "\(group.data.names) was on '\(group.machine)'".printable
+        let requests = group.data.volumes.map { VolumeRequest(group, $0, in: view) }
+        if let machine = requests.compactMap(\.machineWithCopy).first {
+            throw .failed(
+                "\(lost), and is not restored, because '\(machine.printable)' has a copy that may be newer. See 'martlet volume list'"
+            )
         }
-        guard let name = backups(for: request).first else {
-            session.note("warning: \(lost), and has no backup".printable)
-            return nil
+        guard let name = requests.compactMap({ backups(for: $0).first }).max() else {
+            throw .failed("\(lost), and has no backup")
         }
         session.note(
-            "\(lost), which is lost or offline. Its newest backup is from \(name.timeAndAge)"
-                .printable)
+            "\(lost), which is lost or offline. Its newest backup is from \(name.timeAndAge)")
+        if let warning = requests[0].fencingWarning { session.note(warning.printable) }
         return name
     }
 

@@ -83,7 +83,7 @@ package struct MachineResetVerb: Verb {
                 "cannot reset '\(machine)': it is the only member, and all data would be lost. Run this on it with --local"
             )
         }
-        if !force { try session.refuseToDropVolumes(of: machine, view, "reset") }
+        if !force { try view.refuseToDropVolumes(of: machine, "reset") }
         try session.confirm(
             yes,
             "remove '\(machine.printable)' from the cluster, delete its store data and reboot it")

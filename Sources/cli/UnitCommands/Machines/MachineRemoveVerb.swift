@@ -38,7 +38,7 @@ package struct MachineRemoveVerb: Verb {
             "cannot remove '\(machine)': it is online. Drain it and shut it down, or use 'martlet machine reset'"
         )
         guard view.machines[machine] == nil else { throw online }
-        if !force { try session.refuseToDropVolumes(of: machine, view, "remove") }
+        if !force { try view.refuseToDropVolumes(of: machine, "remove") }
         let member = (try? session.members())?.members.first { $0.name == machine }
         let isServing = member.map(session.answers) ?? false
         let more = member == nil || isServing ? "" : " and its store member"

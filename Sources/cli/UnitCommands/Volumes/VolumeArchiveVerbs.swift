@@ -111,7 +111,7 @@ package struct VolumeImportVerb: Verb {
         let input = try path.map(Descriptor.openToRead) ?? session.terminal.input
         let client = try VolumeClient(session, for: volume.name)
         let request = try client.request(volume.name, on: volume.machine)
-        let draft = try CommandError.mapping(request.restore([request.volume]))
+        let draft = try CommandError.mapping(request.restore([request.volume], verb: "import into"))
         let names = draft.contents.names
         if let warning = request.fencingWarning { session.note(warning.printable) }
         try session.confirm(

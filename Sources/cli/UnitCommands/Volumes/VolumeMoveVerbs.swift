@@ -159,6 +159,7 @@ package struct VolumePruneVerb: Verb {
         let view = try VolumeClient(session, for: name).view
         var copies = view.copiesToPrune(name, namespace: session.namespace, on: machine)
         guard !copies.isEmpty else {
+            if machine == nil { _ = try VolumeClient(session, for: name).request(name, on: nil) }
             throw .failed(
                 "no copy of '\(name.printable)' has been set aside. Try 'martlet volume list'")
         }

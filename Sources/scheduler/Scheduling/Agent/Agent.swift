@@ -1,6 +1,7 @@
 package import Base
 internal import Placement
 internal import Records
+internal import Volumes
 package import Wire
 
 /// Runs the units that are assigned to this machine.
@@ -30,7 +31,8 @@ package struct Agent: Core {
     var up: Set<String> = []
     /// The assignments have been read from the store, or the wait for them has timed out.
     var hasAssignments = false
-    var hasReadAssignments = false
+    /// The units that must not start from their saved assignments.
+    var awaitingStore: Set<String> = []
     var nextPlan = Instant.never
     var effects: [Effect] = []
     private(set) var record: MachineRecord
@@ -126,6 +128,8 @@ package struct Agent: Core {
                 unit.name, unit.desired, installed: unit.installed, wasTransient: unit.wasTransient,
                 wasTaken: unit.wasStarted)
         }
+        awaitingStore = VolumeGroup.unitsWithStandby(
+            among: Dictionary(saved.map { ($0.name, $0.desired.text) }) { $1 })
         storeDeadline = now + Reconciler.storeTimeout
         connect()
         registration.attempt(at: now, &effects)

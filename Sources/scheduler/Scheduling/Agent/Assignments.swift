@@ -52,7 +52,7 @@ extension Agent {
         reconciler.keep(only: names)
         for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
         for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
-        (hasAssignments, hasReadAssignments) = (true, true)
+        (hasAssignments, awaitingStore) = (true, [])
     }
 
     private mutating func unitName(_ pair: KeyValue) -> String? {

@@ -31,7 +31,7 @@ extension Agent {
     mutating func prepareStart(_ kind: SystemdJob.Kind, _ unit: String, at now: Instant) {
         let secrets = reconciler.runtimeOptions(of: unit)?.secrets ?? []
         jobs.forget(unit)
-        guard hasReadAssignments || reconciler.runtimeOptions(of: unit)?.hasStandby != true else {
+        guard !awaitingStore.contains(unit) else {
             return failStart(
                 unit, "waiting for the store: its standby copy may have been promoted", at: now)
         }

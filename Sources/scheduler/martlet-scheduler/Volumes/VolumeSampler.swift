@@ -51,7 +51,7 @@ final class VolumeSampler {
     }
 
     func user(of volume: UnitVolume) -> String? {
-        volumes.filter { $0.value.contains(volume) }.keys.min()
+        volumes.filter { $0.value.contains(where: volume.overlaps) }.keys.min()
     }
 
     func stateChanged(of unit: String) { if volumes[unit] != nil { measureSoon() } }

@@ -22,6 +22,8 @@ extension ClusterSimulation {
         let step: Int
         /// Otherwise only its scheduler is killed.
         let losesPower: Bool
+        /// A bug, which the checks must find.
+        package var skipsLastPass = false
 
         package init(
             _ kind: Kind, crashing victim: Victim = .leader, at step: Int = .max,

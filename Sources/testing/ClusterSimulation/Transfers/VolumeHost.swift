@@ -9,6 +9,7 @@ import Wire
 /// The copies of one volume on a machine. A number stands for the content of each.
 struct SimulatedDisk {
     var current: Int?
+    var incoming: Int?
     var copies: [UInt64: Int] = [:]
     /// The copy that `current` came from.
     var installed: UInt64?
@@ -157,7 +158,10 @@ final class VolumeHost {
             peer.daemon?.volumes?.worker.receiver(named: task.peerTask)?.secret == task.secret,
             peer.disk.copies[task.copy] == nil
         else { return "cannot send to '\(task.peer)'" }
-        if task.action != .send { peer.disk.copies[task.copy] = content }
+        if task.action != .sendStopped || world.transfer?.plan.skipsLastPass != true {
+            peer.disk.incoming = content
+        }
+        if task.action != .send { peer.disk.copies[task.copy] = peer.disk.incoming }
         return nil
     }
 }

@@ -3,8 +3,11 @@ import ClusterSimulation
 import Foundation
 import Testing
 
-@Suite struct TransferTests {
+@Suite struct VolumeTransferTests {
     typealias Transfer = ClusterSimulation.Transfer
+
+    /// The soak also kills only the scheduler at each step, and tries more seeds.
+    private let isSoak = ProcessInfo.processInfo.environment["MARTLET_SOAK"] != nil
 
     @discardableResult
     private func run(_ transfer: Transfer, seed: UInt64, seconds: UInt64, without: [String])
@@ -29,8 +32,8 @@ import Testing
     func aCrashAtAnyStepLeavesOneWriterWithAllItsData(
         _ kind: Transfer.Kind, _ victim: Transfer.Victim
     ) {
-        let seconds: UInt64 = kind == .automaticPromotion ? 110 : 60
-        for losesPower in [true, false] {
+        let seconds: UInt64 = kind == .automaticPromotion ? 100 : kind == .promotion ? 45 : 25
+        for losesPower in isSoak ? [true, false] : [true] {
             let unreached = (1...200).first { step in
                 let transfer = Transfer(kind, crashing: victim, at: step, losesPower: losesPower)
                 let counters = run(
@@ -48,10 +51,19 @@ import Testing
 
     @Test func operationsSurviveAllFaultsAtOnce() {
         let seeds =
-            ProcessInfo.processInfo.environment["MARTLET_TRANSFER_SEEDS"].flatMap(UInt64.init) ?? 25
+            UInt64(isSoak ? 300 : 8)
         let handovers = (1...seeds).map {
             run(Transfer(.random), seed: $0, seconds: 200, without: ["restore"]).handovers
         }
         #expect(handovers.reduce(0, +) > seeds)
+    }
+
+    @Test func aMoveWithoutItsLastPassIsFound() {
+        var (options, transfer) = (ClusterSimulation.Options(seed: 1), Transfer(.move))
+        transfer.skipsLastPass = true
+        (options.machines, options.transfer, options.without) = (
+            5, transfer, ClusterSimulation.faults
+        )
+        #expect("\(ClusterSimulation.run(options))".contains("stale or empty copy"))
     }
 }
