@@ -178,6 +178,19 @@ def test_a_standby_in_another_zone_is_consistent_and_misses_no_write():
     assert difference in (0, 1)
 
 
+def test_a_frozen_unit_survives_a_reload_a_restart_and_kills():
+    events = "$(find /sys/fs/cgroup -path '*/notes.service/cgroup.events')"
+    # A stopped rsync prolongs the freeze.
+    wait = f"timeout 100 sh -c 'until grep -qs frozen.1 $0 && pkill -STOP -x rsync; do sleep 0.01; done' {events}"
+    faults = ["systemctl restart notes", "systemctl kill -s KILL notes", "pkill -KILL -f 'volume (run|freeze)'"]
+    for fault in faults:
+        sh("n3", wait)
+        sh("n3", f"systemctl daemon-reload; timeout 30 {fault}; pkill -CONT -x rsync || :")
+        before = lines("n3")
+        until(f"the unit goes on after '{fault}'", lambda before=before: lines("n3") > before)
+        next_standby("notes", after=time.time())
+
+
 def test_the_plan_and_the_dashboard_show_the_standby():
     plan = json.loads(martlet("update", "plan", "2", "--json").stdout)
     assert {row["machine"]: row["switches"] for row in plan["machines"]}["n3"] == ["notes.service to n2"]

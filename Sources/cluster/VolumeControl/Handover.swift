@@ -40,7 +40,7 @@ struct Handover {
         for old in draft.transfers.copies(of: operation.contents) where old.role == .standby {
             copy.reboot = old.reboot
             if isRecreated, old.contents.volumes == copy.contents.volumes {
-                draft.change(old) { $0.role = .diverged }
+                draft.change(old) { ($0.role, $0.time) = (.diverged, copy.time) }
             } else if old.machine == copy.machine {
                 draft.delete(old)
             } else {

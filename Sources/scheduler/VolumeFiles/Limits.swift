@@ -22,4 +22,6 @@ enum Limits {
     static let output = 1 << 20
     /// The seconds for which an unpacked archive waits for its restore.
     static let staged = 86_400
+    /// The milliseconds between two looks at frozen units.
+    static let freezeCheck: Int32 = 20
 }

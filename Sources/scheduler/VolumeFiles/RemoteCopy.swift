@@ -75,7 +75,7 @@ struct RemoteCopy {
         lseek(file.raw, 0, SEEK_SET)
         _ = fcntl(file.raw, F_SETFD, 0)
         return try body([
-            ProcessFacts.programDirectory + "martlet-scheduler", "volume", "connect", "\(file.raw)",
+            VolumeHelper.program, "volume", "connect", "\(file.raw)",
         ])
     }
 }

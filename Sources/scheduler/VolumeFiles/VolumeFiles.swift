@@ -13,7 +13,7 @@
 /// - Nothing is written into a volume in its place. It is only replaced whole, by renaming.
 /// - A copy gets its ID only when it is complete, verified and on the disk.
 /// - Every operation can be repeated after a crash.
-/// - systemd thaws frozen units in time, whatever happens to this process.
+/// - Frozen units are thawed in time, whatever happens to this process or to systemd.
 ///
 /// Imports: `Volumes`, `Daemon`, `Client`, `Wire`, `Base` and their like, the C library. Never: the store.
 internal import Base
@@ -32,7 +32,11 @@ package enum VolumeHelper {
         case stage
         case stageTrusted = "stage-trusted"
         case discard
+        /// The task has cgroups in place of its units.
+        case freeze, thaw
     }
+
+    static var program: String { ProcessFacts.programDirectory + "martlet-scheduler" }
 
     /// The arguments of martlet-scheduler. Other users can see them, so they leave out the secret.
     package static func arguments(_ verb: Verb, _ task: VolumeTask) -> [String] {
@@ -65,8 +69,11 @@ package enum VolumeHelper {
         if verb == .run {
             return try Frames.write(run(task, tls: arguments, output).encoded, to: output)
         }
-        let store = try CopyStore(task)
+        var store: CopyStore { get throws { try CopyStore(task) } }
+        let groups = (task.data?.units ?? []).map(ControlGroup.init)
         switch verb {
+        case .freeze: try Freeze.hold(groups, for: .milliseconds(UInt64(task.maxPauseMs)), output)
+        case .thaw: for group in groups { group.thaw() }
         case .receive: try Receiver(store: store).serve(input, output)
         case .export: try ArchiveWriter(store: store).write(to: output, acknowledgements: input)
         case .stage, .stageTrusted:

@@ -45,7 +45,9 @@ package struct VolumeListVerb: Verb {
                 [
                     copy.volume.fullName(in: copy.namespace),
                     copy.machine + (copy.isOnline ? "" : " (offline)"),
-                    copy.size ?? (copy.isMissing ? "not found" : "-"),
+                    copy.size
+                        ?? (copy.isMissing && copy.operation?.phase != .starting
+                            ? "not found" : "-"),
                     copy.state.rawValue,
                     copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
                 ] + (hasNotes ? [copy.note] : []))

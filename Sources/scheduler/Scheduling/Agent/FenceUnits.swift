@@ -17,8 +17,7 @@ package enum FenceUnits {
         return String(name.dropFirst(stem.count).dropLast(suffix.count))
     }
 
-    /// The two template files. `isUser`: for a user's systemd instance. systemd stops no unit that is
-    /// frozen for a standby copy.
+    /// The two template files. `isUser`: for a user's systemd instance.
     package static func templates(isUser: Bool) -> [(name: String, text: String)] {
         let control = isUser ? "/usr/bin/systemctl --user" : "/usr/bin/systemctl"
         let timerText = """
@@ -38,7 +37,6 @@ package enum FenceUnits {
             RemainAfterExit=yes
             ExecStart=-/usr/bin/timeout \(Limits.fenceKill) \(control) stop %i
             ExecStart=-\(control) kill --signal=KILL %i
-            ExecStart=-\(control) thaw %i
             ExecStart=-\(control) stop %i
 
             """

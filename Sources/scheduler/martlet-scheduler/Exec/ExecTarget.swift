@@ -2,6 +2,7 @@ import CLinux
 import Containers
 import Daemon
 import Glibc
+import VolumeFiles
 
 /// The command of an exec session and where it runs. It is passed to `ExecSupervisor` and `ExecHelper` as
 /// arguments, and has the /proc and cgroup helpers that both use.
@@ -91,15 +92,9 @@ struct ExecTarget {
 
     // MARK: Cgroups
 
-    /// The cgroup v2 mount point, which differs on hosts with the hybrid hierarchy.
-    private static var root: String {
-        unsafe access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) == 0
-            ? "/sys/fs/cgroup/unified" : "/sys/fs/cgroup"
-    }
+    var cgroup: String { ControlGroup.root + group }
 
-    var cgroup: String { ExecTarget.root + group }
-
-    static var ownCgroup: String { root + ProcessFacts.controlGroup }
+    static var ownCgroup: String { ControlGroup.root + ProcessFacts.controlGroup }
 
     static func processes(in cgroup: String) -> [Int32] {
         String(decoding: read(cgroup + "/cgroup.procs", in: AT_FDCWD), as: UTF8.self)
