@@ -333,7 +333,8 @@ struct  Martlet__Volume__VolumeTask
   size_t n_keep;
   char **keep;
   /*
-   * For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside.
+   * For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside. For
+   * SEND_FROZEN, `frozen_at` of the last standby copy.
    */
   uint64_t other_copy;
   /*
@@ -351,7 +352,8 @@ struct  Martlet__Volume__VolumeTask
   size_t n_images;
   Martlet__Volume__VolumeImage **images;
   /*
-   * For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays.
+   * For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays. For
+   * the sending actions, one of the volumes must exist.
    */
   protobuf_c_boolean preserves;
   /*
@@ -394,7 +396,8 @@ struct  Martlet__Volume__VolumeTaskReport
   protobuf_c_boolean permanent;
   Martlet__Volume__VolumeProgress *progress;
   /*
-   * INSTALL has found data in the volumes' place.
+   * INSTALL has found data in the volumes' place, or SEND_FROZEN a volume that was made after the last
+   * standby copy.
    */
   protobuf_c_boolean set_aside;
 };

@@ -696,7 +696,8 @@ package struct VolumeTask: WireMessage {
     package var copy: UInt64
     /// The IDs of these volumes' recorded copies on the machine. Others may be reused or deleted.
     package var keep: [String]
-    /// For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside.
+    /// For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside. For
+    /// SEND_FROZEN, `frozen_at` of the last standby copy.
     package var otherCopy: UInt64
     /// The machine that gets the volumes, the address of its scheduler, and its RECEIVE task.
     package var peer: String
@@ -708,6 +709,8 @@ package struct VolumeTask: WireMessage {
     /// To pull before the units stop.
     package var images: [VolumeImage]
     /// For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays.
+    /// For
+    /// the sending actions, one of the volumes must exist.
     package var preserves: Bool
     /// For RETIRE, the copy is no longer wanted. Deleting it needs no free space.
     package var deletes: Bool
@@ -855,7 +858,9 @@ package struct VolumeTaskReport: WireMessage {
     /// Another attempt would fail too.
     package var permanent: Bool
     package var progress: VolumeProgress?
-    /// INSTALL has found data in the volumes' place.
+    /// INSTALL has found data in the volumes' place, or SEND_FROZEN a volume that was made after
+    /// the last
+    /// standby copy.
     package var setAside: Bool
 
     package init() { self.init(name: "") }
