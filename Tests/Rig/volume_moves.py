@@ -28,6 +28,7 @@ Exec=sh -c "trap exit TERM; cp /data/log /index; while :; do echo >>/data/log; e
 Volume=notes:/data
 Volume=notes-index:/index
 [X-Martlet]
+Backup=pause=1m
 BackupCommand=echo dumped >/data/dump
 """
 LEDGER = """\
@@ -132,7 +133,7 @@ def test_a_drain_moves_the_state_of_a_dynamic_user():
     martlet("machine", "drain", "n2", "--move-volumes")
     martlet("machine", "uncordon", "n2")
     assert sh(home("ledger"), "wc -l </var/lib/ledger/log") == "2"
-    assert sh("n2", "find /var/lib /var/lib/private -maxdepth 1 -name ledger") == ""
+    until("it has left", lambda: not sh("n2", "find /var/lib /var/lib/private -maxdepth 1 -name ledger"))
 
 
 def test_an_export_is_imported_and_a_bad_archive_is_not():
@@ -154,8 +155,12 @@ def test_an_export_is_imported_and_a_bad_archive_is_not():
 def test_a_backup_opens_without_martlet_and_is_restored():
     sh("n1", "mkdir /var/backups-of-tests")
     martlet("backup", "target", "set", "/var/backups-of-tests")
-    sh("n1", "systemctl start martlet-backup")
-    until("the schedule has taken a backup", lambda: rows("notes", "current")[0]["backup_time"])
+
+    def run_schedule():
+        sh("n1", "systemctl start martlet-backup")
+        return all(rows(name, "current")[0]["backup_time"] for name in ("notes", "ledger"))
+
+    until("the schedule has backed up both units", run_schedule, pause=3)
     (backup,) = json.loads(sh("n1", "martlet volume restore notes --json"))
     with tarfile.open(fileobj=io.BytesIO(open_backup(on_host("n1", "/var/backups-of-tests"), backup["name"]))) as tar:
         assert tar.extractfile("./dump").read() == b"dumped\n"

@@ -18,7 +18,7 @@ function serviceTable(rows) {
 // The time is in seconds since 1970.
 function age(time) {
   const seconds = Math.max(0, Date.now() / 1000 - time);
-  const [size, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([size]) => seconds >= 2 * size) ?? [1, "s"];
+  const [size, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([size]) => seconds >= 2 * size) || [1, "s"];
   return `${Math.floor(seconds / size)} ${unit} old`;
 }
 

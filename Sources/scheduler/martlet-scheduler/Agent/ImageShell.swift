@@ -47,16 +47,16 @@ final class ImageShell {
     private func pull(_ image: String, for unit: String) {
         let name = ImageShell.transientName()
         pulls[unit] = name
-        fetch(image, for: unit, as: name, while: { [weak self] in self?.pulls[unit] == name }) {
-            [weak self] in self?.finish(unit, $0)
-        }
+        fetch(
+            image, for: unit, as: name, while: { [weak self] in self?.pulls[unit] == name },
+            then: { [weak self] in self?.finish(unit, $0) })
     }
 
     /// Pulls the image of a unit that is about to come here. `then` gets the reason for a failure.
     func prefetch(_ image: String, for unit: String, then: @escaping (String?) -> Void) {
-        fetch(image, for: unit, as: ImageShell.transientName(), while: { true }) {
-            if case .pullFailed(_, let reason) = $0 { then(reason) } else { then(nil) }
-        }
+        fetch(
+            image, for: unit, as: ImageShell.transientName(), while: { true },
+            then: { if case .pullFailed(_, let reason) = $0 { then(reason) } else { then(nil) } })
     }
 
     private func fetch(
