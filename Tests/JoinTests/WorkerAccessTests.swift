@@ -32,9 +32,10 @@ import Wire
                 "readWrite provision/reports/w1", "readWrite health/conflicts/w1",
                 "readWrite trust/machines/w1", "readWrite network/machines/w1",
                 "readWrite network/ingress-status/w1", "readWrite pushed/workers/w1",
+                "readWrite transfers/reports/w1",
                 "readWrite wishes/w1/*", "readWrite requests/w1/*", "readWrite calls/shell/w1/*",
                 "read provision/requests/w1", "read secrets/.cloud-config.w1",
-                "read updates/*", "read work/w1/*",
+                "read transfers/tasks/w1", "read updates/*", "read work/w1/*",
             ])
         #expect(access(held: access().grants).grants == [])
     }

@@ -128,10 +128,11 @@ private func unitSpec(
     /// The CLI replaces the documented form of `File=`; see `FileMountTests`.
     @Test(arguments: SchedulingOption.all.filter { $0.name != "File" })
     func theParserMatchesTheTable(option: SchedulingOption) throws {
-        let unit = "shop:web@.service"
+        let (unit, head) = ("shop:web@.service", "[Service]\nStateDirectory=web\n[X-Martlet]\n")
+        let plain = try unitSpec(head, unit).0
         for name in [option.name, option.legacyName].compactMap({ $0 }) {
-            let (parsed, faults) = try unitSpec("[X-Martlet]\n\(name)=\(option.example)", unit)
-            #expect(faults.isEmpty && parsed != UnitSpec(), "\(faults)")
+            let (parsed, faults) = try unitSpec("\(head)\(name)=\(option.example)", unit)
+            #expect(faults.isEmpty && parsed != plain, "\(faults)")
             let inFleet = try unitSpec("[X-Fleet]\n\(name)=\(option.example)", unit)
             #expect(inFleet.1.isEmpty == option.isFromFleet)
         }
