@@ -37,6 +37,35 @@ import Wire
         #expect(failure == "")
     }
 
+    @Test mutating func aSlowRestartDoesNotHideTheCause() {
+        pass(60, in: .init(active: "active"))
+        pass(20, in: .init(active: "deactivating"))
+        pass(1, in: .init(active: "inactive", exit: "exited with status 0"))
+        pass(20, in: .init(active: "activating"))
+        pass(8, in: .init(active: "failed", exit: "exited with status 2"))
+        #expect(writes == 2 && failure == "exited with status 2")
+    }
+
+    @Test mutating func aRestartThatHangsIsAFailure() {
+        pass(60, in: .init(active: "active"))
+        pass(1, in: .init(active: "inactive", exit: "exited with status 0"))
+        pass(60, in: .init(active: "activating"))
+        #expect(failure == "it is still starting")
+    }
+
+    @Test mutating func aStoppedDaemonStaysAFailureUntilItIsUp() {
+        pass(60, in: .init(active: "active"))
+        pass(8, in: .init(active: "inactive", exit: "exited with status 0"))
+        #expect(failure == "it is stopped")
+        pass(1, in: .init(active: "activating"))
+        #expect(failure == "it is still starting")
+    }
+
+    @Test mutating func aFirstStartGetsNoMoreTime() {
+        pass(8, in: .init(active: "activating"))
+        #expect(failure == "it is still starting")
+    }
+
     @Test mutating func aCrashLoopIsOneFailure() {
         for _ in 1...10 {
             pass(1, in: .init(active: "activating", exit: "killed by signal 11"))

@@ -51,6 +51,8 @@ enum Limits {
     /// second time.
     static let daemonDown = Instant.Span.seconds(8)
     static let daemonSteady = Instant.Span.seconds(5)
+    /// A daemon that was up may take this long to stop, and again to start.
+    static let daemonRestart = Instant.Span.seconds(60)
 
     /// A problem is announced after it has lasted this long, and its end after the second time.
     static let beginDelay = Instant.Span.seconds(3)

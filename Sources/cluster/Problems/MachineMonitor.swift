@@ -23,17 +23,36 @@ package struct MachineMonitor: Equatable, Sendable {
             (self.active, self.text, self.reportsError) = (active, text, reportsError)
             (self.exit, self.isTurnedOff) = (exit, isTurnedOff)
         }
+
+        fileprivate var isStarting: Bool { active == "activating" && exit == nil }
     }
 
     private struct Failure: Equatable {
         var reason: String
-        var began: Instant
+        /// When it is published.
+        var due: Instant
+        /// Its `ActiveState`, as long as a daemon that was up has only been stopped or started.
+        var restartStep: String?
         /// Whether its process is not running, as opposed to running and unhealthy.
         var isDown: Bool
         /// When it last came up; nil while it fails.
         var recovered: Instant?
         /// Nanoseconds since 1970.
         var since: UInt64
+
+        /// Each step of a restart has its own time, because a busy machine is slow. The webhook is told
+        /// only the first cause, which must not be a step on the way to the real one.
+        mutating func update(_ new: String, _ status: DaemonStatus, at now: Instant) {
+            let isChanging = status.isStarting || status.active == "deactivating"
+            let isStep = isChanging || status.active == "inactive"
+            // The start that follows a failure does not explain it.
+            if !status.isStarting || restartStep != nil { reason = new }
+            (isDown, recovered) = (status.active != "active", nil)
+            guard let last = restartStep else { return }
+            restartStep = isStep ? status.active : nil
+            guard restartStep != last, now < due else { return }
+            due = now + (isChanging ? Limits.daemonRestart : Limits.daemonDown)
+        }
     }
 
     private var health = MachineHealth()
@@ -61,12 +80,12 @@ package struct MachineMonitor: Equatable, Sendable {
         if let reason = MachineMonitor.failure(of: unit, status) {
             if failure?.recovered.map({ now.since($0) >= Limits.daemonSteady }) ?? (failure == nil)
             {
-                failure = Failure(reason: reason, began: now, isDown: true, since: wall.nanoseconds)
+                failure = Failure(
+                    reason: reason, due: now + Limits.daemonDown,
+                    restartStep: daemons[unit] == nil ? nil : "active", isDown: true,
+                    since: wall.nanoseconds)
             }
-            // The start that follows a failure does not explain it.
-            if status.active != "activating" || status.exit != nil { failure?.reason = reason }
-            failure?.isDown = status.active != "active"
-            failure?.recovered = nil
+            failure?.update(reason, status, at: now)
         } else if failure?.recovered == nil {
             // One that has only just come up may be in a crash loop.
             if failure?.isDown == true { failure?.recovered = now } else { failure = nil }
@@ -115,7 +134,7 @@ package struct MachineMonitor: Equatable, Sendable {
     /// The record to publish; nil if it has not changed.
     package mutating func takeUpdate(at now: Instant) -> MachineHealth? {
         health.daemons = daemons.sorted { $0.key < $1.key }.map { unit, failure in
-            guard let failure, (failure.recovered ?? now).since(failure.began) >= Limits.daemonDown,
+            guard let failure, failure.recovered ?? now >= failure.due,
                 now.since(failure.recovered ?? now) < Limits.daemonSteady
             else { return DaemonState(unit: unit) }
             return DaemonState(unit: unit, failure: failure.reason, since: failure.since)
