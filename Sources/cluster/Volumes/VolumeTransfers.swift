@@ -7,10 +7,14 @@ package struct VolumeTransfers: Equatable, Sendable {
     /// The leader writes it with each of its steps, so that it never takes one on an old view.
     package static let stepKey = SystemKeys.volumes + Array("+step".utf8)
 
+    private var operationTable = RecordTable<VolumeOperation>()
+    private var copyTable = RecordTable<VolumeCopy>()
+    private var backupTable = RecordTable<VolumeBackup>()
+
     /// Each list is sorted by key.
-    package private(set) var operations: [VolumeOperation] = []
-    package private(set) var copies: [VolumeCopy] = []
-    package private(set) var backups: [VolumeBackup] = []
+    package var operations: [VolumeOperation] { operationTable.all }
+    package var copies: [VolumeCopy] { copyTable.all }
+    package var backups: [VolumeBackup] { backupTable.all }
 
     package init() {}
 
@@ -18,16 +22,16 @@ package struct VolumeTransfers: Equatable, Sendable {
     package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
         let kind = key.drop { $0 != UInt8(ascii: "+") }.prefix { $0 != UInt8(ascii: ".") }
         switch String(decoding: kind, as: UTF8.self) {
-        case "+operation": operations.apply(key, value)
-        case "+copy": copies.apply(key, value)
-        case "+backup": backups.apply(key, value)
+        case "+operation": operationTable.apply(key, value)
+        case "+copy": copyTable.apply(key, value)
+        case "+backup": backupTable.apply(key, value)
         default: break
         }
     }
 
     /// The copies of this data that are not being deleted, newest first.
     package func copies(of data: VolumeSet) -> [VolumeCopy] {
-        copies.filter { $0.role != .discarded && $0.contents.isRelated(to: data) }
+        copyTable.related(to: data).filter { $0.role != .discarded }
             .sorted { $0.time > $1.time }
     }
 
@@ -37,11 +41,11 @@ package struct VolumeTransfers: Equatable, Sendable {
     }
 
     package func operations(on data: VolumeSet) -> [VolumeOperation] {
-        operations.filter { $0.contents.isRelated(to: data) }
+        operationTable.related(to: data)
     }
 
     package func backup(of data: VolumeSet) -> VolumeBackup? {
-        backups.first { $0.contents.isRelated(to: data) }
+        backupTable.related(to: data).first
     }
 }
 
@@ -57,25 +61,6 @@ extension VolumeSetRecord {
     fileprivate func key(_ name: String) -> [UInt8] {
         let namespace = contents.namespace
         return SystemKeys.volumes + Array(((namespace.isEmpty ? "" : namespace + ":") + name).utf8)
-    }
-}
-
-extension Array where Element: VolumeSetRecord {
-    fileprivate mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle].key.lexicographicallyPrecedes(key) {
-                low = middle + 1
-            } else {
-                high = middle
-            }
-        }
-        if low < count, self[low].key == key { remove(at: low) }
-        guard let value, let record = try? Element(decoding: value.span), record.key == key else {
-            return
-        }
-        insert(record, at: low)
     }
 }
 
