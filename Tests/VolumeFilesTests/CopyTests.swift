@@ -115,10 +115,7 @@ import Wire
             let bytes = (0..<generator.below(60)).map { _ in
                 generator.below(2) == 0 ? 0 : UInt8(generator.below(256))
             }
-            if let manifest = Manifest(bytes) { #expect(Manifest(manifest.encoded) == manifest) }
-            var (noise, decoder) = (Frames(), Frames())
-            #expect(noise.add(bytes)?.joined().count ?? 0 <= bytes.count)
-            #expect(Frames.encode(bytes).flatMap { decoder.add([$0]) ?? [] } == [bytes])
+            #expect(volumeViolation(bytes) == nil)
         }
     }
 }

@@ -22,13 +22,15 @@ package struct Frames {
     /// Returns the frames that these bytes complete; nil if one is too long.
     package mutating func add(_ bytes: [UInt8]) -> [[UInt8]]? {
         buffer += bytes
-        var frames: [[UInt8]] = []
-        while buffer.count >= 4 {
-            let end = 4 + Int(buffer.span.little(UInt32.self, at: 0))
-            guard end <= 4 + Frames.part else { return nil }
+        var (frames, start) = ([[UInt8]](), 0)
+        defer { buffer.removeFirst(start) }
+        while buffer.count >= start + 4 {
+            let size = Int(buffer.span.little(UInt32.self, at: start))
+            guard size <= Frames.part else { return nil }
+            let end = start + 4 + size
             guard buffer.count >= end else { break }
-            frames.append(Array(buffer[4..<end]))
-            buffer.removeFirst(end)
+            frames.append(Array(buffer[(start + 4)..<end]))
+            start = end
         }
         return frames
     }
