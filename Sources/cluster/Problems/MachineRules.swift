@@ -130,6 +130,7 @@ extension ClusterView {
             machines[record.machine].map { !record.machineID.isEmpty && $0.id != record.machineID }
                 ?? true
         }
+        var specs = SpecCache(self)
         return VolumeList(absent, machines: [:]).copies.filter { $0.state != .abandoned }.map {
             copy in
             let name =
@@ -140,7 +141,8 @@ extension ClusterView {
             let problem = Problem(
                 "volume/\(copy.machine)/\(name)", .volumeLost, isNeeded ? .error : .warning,
                 .init(.volume, name),
-                "is on '\(copy.machine)', which \(state); used by \(copy.units.joined(separator: ", "))",
+                "is on '\(copy.machine)', which \(state); used by \(copy.units.joined(separator: ", "))"
+                    + (isNeeded ? promotionNotice(for: copy.data, &specs) : ""),
                 run: remedy(forLost: copy.data))
             return Finding(problem).excused(if: reboots.machines.contains(copy.machine))
         }

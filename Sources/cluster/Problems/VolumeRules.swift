@@ -115,6 +115,18 @@ extension ClusterView {
             ? "martlet volume restore \(data.name.shellWord)" : "martlet volume list"
     }
 
+    /// A sentence to append; empty unless the standby copy may take over without an operator.
+    func promotionNotice(for data: VolumeSet, _ specs: inout SpecCache) -> String {
+        guard let copy = volumeTransfers.standby(of: data), copy.role == .standby, copy.fenced,
+            machines.has(copy.machine, id: copy.machineID),
+            let limit = copy.contents.units.compactMap({ specs[$0]?.spec.standby }).min(by: {
+                $0.interval < $1.interval
+            })?.promote
+        else { return "" }
+        return
+            "; its standby copy on '\(copy.machine)' takes over by itself if it is at most \(limit.wholeSeconds) s behind"
+    }
+
     /// Whether a move holds the unit, and has not overrun.
     func isMoving(_ unit: String, at now: Instant) -> Bool {
         volumeTransfers.operations.contains {

@@ -40,6 +40,17 @@ package struct MachineVolumes {
         }
         return lost.map {
             "it has the only copy of '\($0.data.name)' besides that on '\($0.machine)', which is lost or offline. Promote it first"
+        } ?? divergedRefusal
+    }
+
+    private var divergedRefusal: String? {
+        let copy = view.volumeTransfers.copies.first {
+            $0.machine == machine && $0.role == .diverged
+                && view.machines.has(machine, id: $0.machineID)
+        }
+        return copy.map {
+            "it keeps a diverged copy of '\($0.contents.name)', which may have writes that no other has. "
+                + "Run 'martlet volume prune \($0.contents.name) --machine \(machine)' first"
         }
     }
 
