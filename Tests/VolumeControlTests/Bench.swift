@@ -61,6 +61,8 @@ final class Bench {
         view.apply(operation.key, operation.encoded)
     }
 
+    func stall(for span: Instant.Span) { now = now + span }
+
     /// One step a second.
     func run(_ seconds: Int = 30, until phase: VolumePhase? = nil) {
         for _ in 0..<seconds where phase == nil || last?.phase != phase {

@@ -23,7 +23,8 @@ final class TestVolume {
     func store(copy: UInt64, other: UInt64 = 0, keep: [String] = []) throws -> CopyStore {
         let data = VolumeSet(volumes: [VolumeName(name: "db", isStateDirectory: true)])
         return try CopyStore(
-            VolumeTask(data: data, copy: copy, keep: keep, otherCopy: other), root: root)
+            VolumeTask(data: data, copy: copy, keep: keep, baseCopy: other, aside: other),
+            root: root)
     }
 
     /// Makes a sealed copy, and returns the directory of its files. `between` runs before the last pass.

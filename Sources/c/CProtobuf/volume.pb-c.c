@@ -1327,7 +1327,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_image__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[15] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[19] =
 {
   {
     "name",
@@ -1390,12 +1390,12 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descri
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
-    "other_copy",
+    "base_copy",
     6,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_FIXED64,
     0,   /* quantifier_offset */
-    offsetof(Martlet__Volume__VolumeTask, other_copy),
+    offsetof(Martlet__Volume__VolumeTask, base_copy),
     NULL,
     NULL,
     0,             /* flags */
@@ -1486,12 +1486,12 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descri
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
-    "preserves",
+    "protects",
     14,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_BOOL,
     0,   /* quantifier_offset */
-    offsetof(Martlet__Volume__VolumeTask, preserves),
+    offsetof(Martlet__Volume__VolumeTask, protects),
     NULL,
     NULL,
     0,             /* flags */
@@ -1509,28 +1509,80 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "keeps_spare",
+    16,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, keeps_spare),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "must_exist",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, must_exist),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_frozen_at",
+    18,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, last_frozen_at),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "aside",
+    19,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, aside),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
   1,   /* field[1] = action */
   7,   /* field[7] = address */
+  18,   /* field[18] = aside */
+  5,   /* field[5] = base_copy */
   3,   /* field[3] = copy */
   2,   /* field[2] = data */
   14,   /* field[14] = deletes */
   12,   /* field[12] = images */
   4,   /* field[4] = keep */
+  15,   /* field[15] = keeps_spare */
+  17,   /* field[17] = last_frozen_at */
   11,   /* field[11] = max_pause_ms */
+  16,   /* field[16] = must_exist */
   0,   /* field[0] = name */
-  5,   /* field[5] = other_copy */
   6,   /* field[6] = peer */
   8,   /* field[8] = peer_task */
-  13,   /* field[13] = preserves */
+  13,   /* field[13] = protects */
   10,   /* field[10] = rate */
   9,   /* field[9] = secret */
 };
 static const ProtobufCIntRange martlet__volume__volume_task__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 15 }
+  { 0, 19 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
 {
@@ -1540,7 +1592,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
   "Martlet__Volume__VolumeTask",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTask),
-  15,
+  19,
   martlet__volume__volume_task__field_descriptors,
   martlet__volume__volume_task__field_indices_by_name,
   1,  martlet__volume__volume_task__number_ranges,
@@ -1598,7 +1650,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_tasks__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[7] =
 {
   {
     "name",
@@ -1672,6 +1724,18 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "recreated",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTaskReport, recreated),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task_report__field_indices_by_name[] = {
   1,   /* field[1] = done */
@@ -1679,12 +1743,13 @@ static const unsigned martlet__volume__volume_task_report__field_indices_by_name
   0,   /* field[0] = name */
   3,   /* field[3] = permanent */
   4,   /* field[4] = progress */
+  6,   /* field[6] = recreated */
   5,   /* field[5] = set_aside */
 };
 static const ProtobufCIntRange martlet__volume__volume_task_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor =
 {
@@ -1694,7 +1759,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor
   "Martlet__Volume__VolumeTaskReport",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTaskReport),
-  6,
+  7,
   martlet__volume__volume_task_report__field_descriptors,
   martlet__volume__volume_task_report__field_indices_by_name,
   1,  martlet__volume__volume_task_report__number_ranges,

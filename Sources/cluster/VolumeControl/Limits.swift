@@ -11,6 +11,8 @@ enum Limits {
     /// How long units may take to stop or to be healthy, and how long they must then stay so.
     static let units = Instant.Span.seconds(300)
     static let proof = Instant.Span.seconds(5)
+    /// After a longer gap between two steps, no condition is known to have lasted.
+    static let gap = Instant.Span.seconds(15)
     /// How long the record of a finished operation is kept.
     static let record = Instant.Span.seconds(3_600)
     /// The longest pause after an automatic operation has failed.

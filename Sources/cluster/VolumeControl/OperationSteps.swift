@@ -210,7 +210,7 @@ struct OperationSteps {
         switch operation.phase {
         case .preparing: draft.enter(.copying, next)
         case .copying where operation.kind == .replicate:
-            Handover(next, draft).recordStandby(isRecreated: report.setAside)
+            Handover(next, draft).recordStandby(isRecreated: report.recreated)
         case .copying: draft.enter(.stopping, next)
         case .finishing: draft.enter(.installing, next)
         default:

@@ -46,16 +46,15 @@ struct TaskLists {
         return VolumeTask(
             name: copy.taskName(action), action: action, data: copy.data, copy: copy.id,
             keep: others.map { Hex.id($0.id) }, peer: copy.source,
-            preserves: action == .discard
-                ? others.contains { $0.role == .standby } : copy.role == .diverged,
-            deletes: copy.role == .discarded)
+            protects: copy.role == .diverged, deletes: copy.role == .discarded,
+            keepsSpare: others.contains { $0.role == .standby })
     }
 
     private func tasks(of operation: VolumeOperation) -> [(machine: String, VolumeTask)] {
         var task = VolumeTask(name: operation.taskName, data: operation.data, copy: operation.copy)
         guard draft.view.machines.has(operation.target, id: operation.targetID) else { return [] }
         if operation.phase == .installing {
-            (task.action, task.otherCopy) = (.install, operation.id &+ 1)
+            (task.action, task.aside) = (.install, operation.id &+ 1)
             return [(operation.target, task)]
         }
         guard operation.sends, operation.phase != .starting,
@@ -70,9 +69,9 @@ struct TaskLists {
             ? .sendFrozen : operation.phase == .copying ? .send : .sendStopped
         task.data?.units = group.data.units
         let standby = draft.transfers.standby(of: group.data)
-        task.otherCopy = standby?.progress?.frozenAt ?? 0
+        task.lastFrozenAt = standby?.progress?.frozenAt ?? 0
         // A drain also moves the volumes of units that have never run.
-        task.preserves =
+        task.mustExist =
             !operation.automatic || standby != nil || draft.transfers.backup(of: group.data) != nil
         (task.peer, task.peerTask, task.secret) = (operation.target, receiver.name, receiver.secret)
         (task.address, task.rate) = (
@@ -91,7 +90,7 @@ struct TaskLists {
         let standby = others.last { $0.role != .diverged && $0.contents.isRelated(to: group.data) }
         return VolumeTask(
             name: name, action: .receive, data: operation.data, copy: operation.copy,
-            keep: others.map { Hex.id($0.id) }, otherCopy: standby?.id ?? 0,
+            keep: others.map { Hex.id($0.id) }, baseCopy: standby?.id ?? 0,
             secret: draft.context.secret(),
             images: operation.kind == .move ? images(of: group) : [])
     }

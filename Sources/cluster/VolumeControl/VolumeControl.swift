@@ -48,6 +48,7 @@ package struct VolumeController {
     }
 
     private var timers = ConditionTimers()
+    private var lastStep = Instant.zero
     private var groups: [VolumeGroup] = []
     /// What `groups` was made from.
     private var basis: (records: [VolumeRecord]?, units: [String: UnitWish]) = (nil, [:])
@@ -57,6 +58,9 @@ package struct VolumeController {
     /// Call it after each change of the records, and once a second.
     package mutating func step(_ view: ClusterView, _ work: VolumeWork, _ context: Context) -> Step?
     {
+        if context.now.since(exchange(&lastStep, with: context.now)) > Limits.gap {
+            timers = ConditionTimers()
+        }
         if basis.records != view.volumes || basis.units != view.desiredStates {
             groups = view.volumeGroups
         }

@@ -18,7 +18,8 @@ struct ArchiveReader {
                 let confined = [
                     "ProtectSystem=strict", "ProtectHome=yes", "ReadWritePaths=\(path)",
                 ]
-                let sandbox = Tool.transient("Unpack a volume", confined) + ["--pipe", "--wait"]
+                let sandbox =
+                    SchedulerPrograms.transient("Unpack a volume", confined) + ["--pipe", "--wait"]
                 try unpack(into: path + "/copy", like: place.data, sandbox) {
                     try Frames.read(from: input)
                 }

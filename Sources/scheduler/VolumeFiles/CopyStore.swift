@@ -56,7 +56,7 @@ struct CopyStore {
 
     /// The last standby copy, which stays as it is while the next is made.
     func base() throws -> String? {
-        task.otherCopy == 0 ? nil : try resolve(Hex.id(task.otherCopy)) ?? Hex.id(task.otherCopy)
+        task.baseCopy == 0 ? nil : try resolve(Hex.id(task.baseCopy)) ?? Hex.id(task.baseCopy)
     }
 
     // MARK: Receiving
@@ -94,7 +94,7 @@ struct CopyStore {
             guard let id = try resolve(id) else {
                 throw VolumeFailure("the copy is not on the disk")
             }
-            let asides = places.map { $0.copy(Hex.id(task.otherCopy)) }
+            let asides = places.map { $0.copy(Hex.id(task.aside)) }
             do {
                 for (place, aside) in zip(places, asides) {
                     try install(place.copy(id), aside, place)
@@ -123,7 +123,7 @@ struct CopyStore {
             }
             return
         }
-        try Paths.write(copy + "/installed", Array(Hex.id(task.otherCopy).utf8))
+        try Paths.write(copy + "/installed", Array(Hex.id(task.aside).utf8))
         if FileStamp(of: place.data) != nil, try !Paths.open(place.data).names().isEmpty {
             try place.checkUnused()
             try mark(aside, "kept")
@@ -165,7 +165,7 @@ struct CopyStore {
             let copy = place.copy(id)
             try place.checkUnused()
             if try !isFilled(copy) {
-                if task.preserves { try mark(copy, "kept") }
+                if task.protects { try mark(copy, "kept") }
                 if task.deletes {
                     try Paths.remove(place.data)
                 } else if try Paths.exists(place.data) {
@@ -185,7 +185,7 @@ struct CopyStore {
             let (lock, trash) = (try Paths.lock(place.folder), place.folder + "/trash")
             defer { extendLifetime(lock) }
             let spares =
-                task.preserves ? [] : try spares(of: place).map(place.copy) + [place.incoming]
+                task.keepsSpare ? [] : try spares(of: place).map(place.copy) + [place.incoming]
             try Paths.remove(trash)
             for path in [place.copy(id)] + spares where try Paths.exists(path) {
                 try Paths.rename(path, to: trash)
@@ -203,7 +203,7 @@ struct CopyStore {
         let lock = try Paths.lock(paths[0])
         defer { extendLifetime(lock) }
         try Tool.run(
-            Tool.transient("Delete a temporary copy of a volume")
+            SchedulerPrograms.transient("Delete a temporary copy of a volume")
                 + ["flock", paths[0], "rm", "-rf", "--one-file-system", "--"] + paths)
         try places.forEach(removeUnclaimed)
         try body(paths)

@@ -64,12 +64,13 @@ struct Freeze {
         let task = VolumeTask(
             data: VolumeSet(units: groups.map(\.path)), maxPauseMs: store.task.maxPauseMs)
         let thaw =
-            "ExecStopPost=\"\(VolumeHelper.program)\" "
+            "ExecStopPost=\"\(SchedulerPrograms.own)\" "
             + VolumeHelper.arguments(.thaw, task).joined(separator: " ")
         return try Tool(
-            Tool.transient(
+            SchedulerPrograms.transient(
                 "Freeze units for a copy of their volumes", ["OOMScoreAdjust=-1000", thaw])
-                + ["--pipe", "--wait", VolumeHelper.program] + VolumeHelper.arguments(.freeze, task)
+                + ["--pipe", "--wait", SchedulerPrograms.own]
+                + VolumeHelper.arguments(.freeze, task)
         )
     }
 

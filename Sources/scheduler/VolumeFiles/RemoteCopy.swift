@@ -20,7 +20,7 @@ struct RemoteCopy {
             try place.checkReplaceable()
         }
         guard
-            try !store.task.preserves || store.places.contains(where: { try Paths.exists($0.data) })
+            try !store.task.mustExist || store.places.contains(where: { try Paths.exists($0.data) })
         else {
             throw VolumeFailure(
                 "the \(store.places[0].name.volume) does not exist. See 'martlet volume promote', 'restore' and 'abandon'"
@@ -51,12 +51,12 @@ struct RemoteCopy {
     /// Whether a volume was deleted and made again since the last standby copy.
     func isRecreated() throws -> Bool {
         let paths = try store.places.map(\.data).filter(Paths.exists)
-        guard store.task.action == .sendFrozen, store.task.otherCopy != 0, !paths.isEmpty else {
+        guard store.task.action == .sendFrozen, store.task.lastFrozenAt != 0, !paths.isEmpty else {
             return false
         }
         return try Tool.run(["stat", "--format=%.9W", "--"] + paths).split(separator: "\n").contains
         {
-            UInt64($0.filter(\.isNumber)) ?? 0 > store.task.otherCopy
+            UInt64($0.filter(\.isNumber)) ?? 0 > store.task.lastFrozenAt
         }
     }
 
@@ -75,7 +75,7 @@ struct RemoteCopy {
         lseek(file.raw, 0, SEEK_SET)
         _ = fcntl(file.raw, F_SETFD, 0)
         return try body([
-            VolumeHelper.program, "volume", "connect", "\(file.raw)",
+            SchedulerPrograms.own, "volume", "connect", "\(file.raw)",
         ])
     }
 }

@@ -91,10 +91,4 @@ final class Tool {
         return FileDescriptor(
             owning: try FileError.check(unsafe shm_open(name, O_RDWR | O_CREAT | O_EXCL, 0o600)))
     }
-
-    /// The start of a command that runs a program as a unit of its own.
-    static func transient(_ description: String, _ properties: [String] = []) -> [String] {
-        ["systemd-run", "--quiet", "--collect", "--description=\(description)"]
-            + (["LogLevelMax=warning"] + properties).map { "--property=\($0)" }
-    }
 }

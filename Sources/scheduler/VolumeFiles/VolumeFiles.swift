@@ -31,12 +31,9 @@ package enum VolumeHelper {
         case export
         case stage
         case stageTrusted = "stage-trusted"
-        case discard
         /// The task has cgroups in place of its units.
         case freeze, thaw
     }
-
-    static var program: String { ProcessFacts.programDirectory + "martlet-scheduler" }
 
     /// The arguments of martlet-scheduler. Other users can see them, so they leave out the secret.
     package static func arguments(_ verb: Verb, _ task: VolumeTask) -> [String] {
@@ -78,7 +75,6 @@ package enum VolumeHelper {
         case .export: try ArchiveWriter(store: store).write(to: output, acknowledgements: input)
         case .stage, .stageTrusted:
             try ArchiveReader(store: store, isTrusted: verb != .stage).read(input)
-        case .discard: try store.discard()
         case .run, .connect: break
         }
     }
@@ -97,7 +93,7 @@ package enum VolumeHelper {
                     try? Frames.write(
                         VolumeTaskReport(name: task.name, progress: $0).encoded, to: output)
                 }
-                report.setAside = try copy.isRecreated()
+                report.recreated = try copy.isRecreated()
             case .install: report.setAside = try store.install()
             case .uninstall: try store.uninstall()
             case .retire: try store.retire()

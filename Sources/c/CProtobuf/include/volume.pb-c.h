@@ -333,10 +333,9 @@ struct  Martlet__Volume__VolumeTask
   size_t n_keep;
   char **keep;
   /*
-   * For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside. For
-   * SEND_FROZEN, `frozen_at` of the last standby copy.
+   * For RECEIVE, the ID of the standby copy to start from.
    */
-  uint64_t other_copy;
+  uint64_t base_copy;
   /*
    * The machine that gets the volumes, the address of its scheduler, and its RECEIVE task.
    */
@@ -352,18 +351,33 @@ struct  Martlet__Volume__VolumeTask
   size_t n_images;
   Martlet__Volume__VolumeImage **images;
   /*
-   * For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays. For
-   * the sending actions, one of the volumes must exist.
+   * For RETIRE, only a DISCARD of this very copy deletes it.
    */
-  protobuf_c_boolean preserves;
+  protobuf_c_boolean protects;
   /*
    * For RETIRE, the copy is no longer wanted. Deleting it needs no free space.
    */
   protobuf_c_boolean deletes;
+  /*
+   * For DISCARD, the files that the next standby copy would reuse stay.
+   */
+  protobuf_c_boolean keeps_spare;
+  /*
+   * For the sending actions, one of the volumes must exist.
+   */
+  protobuf_c_boolean must_exist;
+  /*
+   * For SEND_FROZEN, `frozen_at` of the last standby copy.
+   */
+  uint64_t last_frozen_at;
+  /*
+   * For INSTALL, the ID for what is set aside.
+   */
+  uint64_t aside;
 };
 #define MARTLET__VOLUME__VOLUME_TASK__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0 }
 
 
 struct  Martlet__Volume__VolumeTasks
@@ -396,14 +410,17 @@ struct  Martlet__Volume__VolumeTaskReport
   protobuf_c_boolean permanent;
   Martlet__Volume__VolumeProgress *progress;
   /*
-   * INSTALL has found data in the volumes' place, or SEND_FROZEN a volume that was made after the last
-   * standby copy.
+   * INSTALL has found data in the volumes' place.
    */
   protobuf_c_boolean set_aside;
+  /*
+   * SEND_FROZEN has found a volume that was made after the last standby copy.
+   */
+  protobuf_c_boolean recreated;
 };
 #define MARTLET__VOLUME__VOLUME_TASK_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task_report__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0, 0 }
 
 
 struct  Martlet__Volume__VolumeTaskReports

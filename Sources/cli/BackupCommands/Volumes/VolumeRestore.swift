@@ -68,29 +68,21 @@ final class VolumeRestore {
             session.note("restored \(Formatting.count(images.restored, "blob")) of pushed images")
         }
 
-        var (plan, operations, failures) = (
-            [(VolumeSet, BackupName)](), [VolumeOperation](), [String]()
-        )
-        for group in view.volumeGroups
-        where !group.isOnline(view.machines) && !group.data.volumes.isEmpty {
-            do throws(CommandError) {
-                plan.append((group.data, try choose(for: group, view)))
-            } catch {
-                if group.wantsBackups(hasTarget: true) {
-                    failures.append(error.message)
-                } else {
-                    session.note("warning: \(error.message)")
-                }
-            }
+        let plan = LostVolumePlan(view) { backups(for: $0).first }
+        var (operations, failures) = ([VolumeOperation](), plan.failures.map(\.printable))
+        for (data, machine, name) in plan.restores {
+            let lost = "\(data.names) was on '\(machine)', which is lost or offline".printable
+            session.note("\(lost). Its newest backup is from \(name.timeAndAge)")
         }
+        for warning in plan.warnings { session.note(warning.printable) }
         if images.missing > 0 {
             failures.append("some pushed images have no backup. See 'martlet health'")
         }
-        if !plan.isEmpty {
+        if !plan.restores.isEmpty {
             try session.confirm(
                 isAgreed, "restore these volumes, without what was written since their backups")
         }
-        for (data, name) in plan {
+        for (data, _, name) in plan.restores {
             do throws(CommandError) { operations.append(try begin(data, from: name)) } catch {
                 failures.append("\(data.names): \(error.message)".printable)
             }
@@ -104,26 +96,7 @@ final class VolumeRestore {
             }
         }
         guard failures.isEmpty else { throw .failed(failures.joined(separator: "; ")) }
-        return plan.map(\.0.name)
-    }
-
-    private func choose(for group: VolumeGroup, _ view: ClusterView) throws(CommandError)
-        -> BackupName
-    {
-        let lost = "\(group.data.names) was on '\(group.machine)'".printable
-        let requests = group.data.volumes.map { VolumeRequest(group, $0, in: view) }
-        if let machine = requests.compactMap(\.machineWithCopy).first {
-            throw .failed(
-                "\(lost), and is not restored, because '\(machine.printable)' has a copy that may be newer. See 'martlet volume list'"
-            )
-        }
-        guard let name = requests.compactMap({ backups(for: $0).first }).max() else {
-            throw .failed("\(lost), and has no backup")
-        }
-        session.note(
-            "\(lost), which is lost or offline. Its newest backup is from \(name.timeAndAge)")
-        if let warning = requests[0].fencingWarning { session.note(warning.printable) }
-        return name
+        return plan.restores.map(\.data.name)
     }
 
     private func begin(_ data: VolumeSet, from name: BackupName) throws(CommandError)

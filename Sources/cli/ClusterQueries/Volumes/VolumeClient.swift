@@ -32,7 +32,7 @@ package struct VolumeClient {
     private let scope: String?
 
     /// How long an operation may be left alone, or the store unreachable, before that is said.
-    private static let patience = Instant.Span.seconds(15)
+    private static let slowStep = Instant.Span.seconds(15)
 
     /// A role may be limited to the namespace of `name`.
     package init(_ session: CommandContext, for name: String = "") throws(CommandError) {
@@ -83,7 +83,7 @@ package struct VolumeClient {
             let waited = session.loop.now.since(changed)
             let line =
                 mirror.isLoaded ? mirror.staleness.map { "cannot reach the store: \($0)" } : nil
-            if let line = line ?? describe(current, isSlow: waited >= VolumeClient.patience),
+            if let line = line ?? describe(current, isSlow: waited >= VolumeClient.slowStep),
                 line != shown
             {
                 session.note(line.printable)

@@ -696,9 +696,8 @@ package struct VolumeTask: WireMessage {
     package var copy: UInt64
     /// The IDs of these volumes' recorded copies on the machine. Others may be reused or deleted.
     package var keep: [String]
-    /// For RECEIVE, the standby copy to start from. For INSTALL, the ID for what is set aside. For
-    /// SEND_FROZEN, `frozen_at` of the last standby copy.
-    package var otherCopy: UInt64
+    /// For RECEIVE, the ID of the standby copy to start from.
+    package var baseCopy: UInt64
     /// The machine that gets the volumes, the address of its scheduler, and its RECEIVE task.
     package var peer: String
     package var address: String
@@ -708,12 +707,18 @@ package struct VolumeTask: WireMessage {
     package var maxPauseMs: UInt32
     /// To pull before the units stop.
     package var images: [VolumeImage]
-    /// For RETIRE, only a DISCARD of this very copy deletes it. For DISCARD, the spare copy stays.
-    /// For
-    /// the sending actions, one of the volumes must exist.
-    package var preserves: Bool
+    /// For RETIRE, only a DISCARD of this very copy deletes it.
+    package var protects: Bool
     /// For RETIRE, the copy is no longer wanted. Deleting it needs no free space.
     package var deletes: Bool
+    /// For DISCARD, the files that the next standby copy would reuse stay.
+    package var keepsSpare: Bool
+    /// For the sending actions, one of the volumes must exist.
+    package var mustExist: Bool
+    /// For SEND_FROZEN, `frozen_at` of the last standby copy.
+    package var lastFrozenAt: UInt64
+    /// For INSTALL, the ID for what is set aside.
+    package var aside: UInt64
 
     package init() { self.init(name: "") }
 
@@ -723,7 +728,7 @@ package struct VolumeTask: WireMessage {
         data: VolumeSet? = nil,
         copy: UInt64 = 0,
         keep: [String] = [],
-        otherCopy: UInt64 = 0,
+        baseCopy: UInt64 = 0,
         peer: String = "",
         address: String = "",
         peerTask: String = "",
@@ -731,15 +736,19 @@ package struct VolumeTask: WireMessage {
         rate: UInt64 = 0,
         maxPauseMs: UInt32 = 0,
         images: [VolumeImage] = [],
-        preserves: Bool = false,
-        deletes: Bool = false
+        protects: Bool = false,
+        deletes: Bool = false,
+        keepsSpare: Bool = false,
+        mustExist: Bool = false,
+        lastFrozenAt: UInt64 = 0,
+        aside: UInt64 = 0
     ) {
         self.name = name
         self.action = action
         self.data = data
         self.copy = copy
         self.keep = keep
-        self.otherCopy = otherCopy
+        self.baseCopy = baseCopy
         self.peer = peer
         self.address = address
         self.peerTask = peerTask
@@ -747,8 +756,12 @@ package struct VolumeTask: WireMessage {
         self.rate = rate
         self.maxPauseMs = maxPauseMs
         self.images = images
-        self.preserves = preserves
+        self.protects = protects
         self.deletes = deletes
+        self.keepsSpare = keepsSpare
+        self.mustExist = mustExist
+        self.lastFrozenAt = lastFrozenAt
+        self.aside = aside
     }
 }
 
@@ -775,7 +788,7 @@ extension VolumeTask: @unsafe Packed {
         data = unsafe VolumeSet?(unpacking: raw.data)
         copy = unsafe raw.copy
         keep = unsafe Array(unpacking: raw.keep, raw.n_keep)
-        otherCopy = unsafe raw.other_copy
+        baseCopy = unsafe raw.base_copy
         peer = unsafe String(unpacking: raw.peer)
         address = unsafe String(unpacking: raw.address)
         peerTask = unsafe String(unpacking: raw.peer_task)
@@ -783,8 +796,12 @@ extension VolumeTask: @unsafe Packed {
         rate = unsafe raw.rate
         maxPauseMs = unsafe raw.max_pause_ms
         images = unsafe Array(unpacking: raw.images, raw.n_images)
-        preserves = unsafe raw.preserves != 0
+        protects = unsafe raw.protects != 0
         deletes = unsafe raw.deletes != 0
+        keepsSpare = unsafe raw.keeps_spare != 0
+        mustExist = unsafe raw.must_exist != 0
+        lastFrozenAt = unsafe raw.last_frozen_at
+        aside = unsafe raw.aside
     }
 
     func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: Arena) {
@@ -794,7 +811,7 @@ extension VolumeTask: @unsafe Packed {
         unsafe raw.copy = copy
         unsafe raw.n_keep = keep.count
         unsafe raw.keep = arena.copy(keep)
-        unsafe raw.other_copy = otherCopy
+        unsafe raw.base_copy = baseCopy
         unsafe raw.peer = arena.copy(peer)
         unsafe raw.address = arena.copy(address)
         unsafe raw.peer_task = arena.copy(peerTask)
@@ -803,8 +820,12 @@ extension VolumeTask: @unsafe Packed {
         unsafe raw.max_pause_ms = maxPauseMs
         unsafe raw.n_images = images.count
         unsafe raw.images = arena.copy(images)
-        unsafe raw.preserves = preserves ? 1 : 0
+        unsafe raw.protects = protects ? 1 : 0
         unsafe raw.deletes = deletes ? 1 : 0
+        unsafe raw.keeps_spare = keepsSpare ? 1 : 0
+        unsafe raw.must_exist = mustExist ? 1 : 0
+        unsafe raw.last_frozen_at = lastFrozenAt
+        unsafe raw.aside = aside
     }
 }
 
@@ -858,10 +879,10 @@ package struct VolumeTaskReport: WireMessage {
     /// Another attempt would fail too.
     package var permanent: Bool
     package var progress: VolumeProgress?
-    /// INSTALL has found data in the volumes' place, or SEND_FROZEN a volume that was made after
-    /// the last
-    /// standby copy.
+    /// INSTALL has found data in the volumes' place.
     package var setAside: Bool
+    /// SEND_FROZEN has found a volume that was made after the last standby copy.
+    package var recreated: Bool
 
     package init() { self.init(name: "") }
 
@@ -871,7 +892,8 @@ package struct VolumeTaskReport: WireMessage {
         failure: String = "",
         permanent: Bool = false,
         progress: VolumeProgress? = nil,
-        setAside: Bool = false
+        setAside: Bool = false,
+        recreated: Bool = false
     ) {
         self.name = name
         self.done = done
@@ -879,6 +901,7 @@ package struct VolumeTaskReport: WireMessage {
         self.permanent = permanent
         self.progress = progress
         self.setAside = setAside
+        self.recreated = recreated
     }
 }
 
@@ -906,6 +929,7 @@ extension VolumeTaskReport: @unsafe Packed {
         permanent = unsafe raw.permanent != 0
         progress = unsafe VolumeProgress?(unpacking: raw.progress)
         setAside = unsafe raw.set_aside != 0
+        recreated = unsafe raw.recreated != 0
     }
 
     func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: Arena) {
@@ -915,6 +939,7 @@ extension VolumeTaskReport: @unsafe Packed {
         unsafe raw.permanent = permanent ? 1 : 0
         unsafe raw.progress = arena.copy(progress)
         unsafe raw.set_aside = setAside ? 1 : 0
+        unsafe raw.recreated = recreated ? 1 : 0
     }
 }
 

@@ -5,6 +5,7 @@ import RPC
 import SystemdBus
 import Tickets
 import UnitFiles
+import VolumeFiles
 import Wire
 
 /// Runs the commands of exec sessions as transient systemd units. It is connected to systemd only
@@ -92,7 +93,7 @@ final class ExecRunner {
         session.onHangUp = { [weak self] in self?.stop(name) }
         session.onSignal = { [weak self] in self?.signal(name, $0) }
         let command = SystemdBus.TransientCommand(
-            name, [ExecTarget.program, mode.rawValue] + target.arguments,
+            name, [SchedulerPrograms.own, mode.rawValue] + target.arguments,
             environment: target.hasTerminal ? ["TERM=\(callTicket.terminal)"] : [], streams: line,
             user: options.owner == .machine ? "root" : nil)
         bus.start(command) { [weak self] result in

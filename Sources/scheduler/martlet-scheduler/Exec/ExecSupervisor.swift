@@ -1,6 +1,7 @@
 import CLinux
 import Daemon
 @unsafe @preconcurrency import Glibc
+import VolumeFiles
 
 /// Supervises the command of one exec session. systemd runs it as a transient unit.
 ///
@@ -64,7 +65,7 @@ struct ExecSupervisor {
     private func spawn() -> pid_t {
         let words =
             target.isUnit
-            ? [ExecTarget.program, ExecHelper.argument] + target.arguments : target.command
+            ? [SchedulerPrograms.own, ExecHelper.argument] + target.arguments : target.command
         var usual = posix_spawnattr_t()
         var none = sigset_t()
         var all = sigset_t()

@@ -37,9 +37,6 @@ struct ExecTarget {
     /// Whether the command runs in a unit rather than on the host.
     var isUnit: Bool { process > 0 }
 
-    /// By its name: the file may have been replaced, or be the multi-call binary that this name links to.
-    static var program: String { ProcessFacts.programDirectory + "martlet-scheduler" }
-
     /// If the unit runs a container, makes the command run in it. The container's runtime applies its
     /// namespaces, user and system call filter; it is started beside the container's monitor.
     mutating func enterContainer() {

@@ -17,12 +17,9 @@ final class VolumeDriver {
     private var work = VolumeWork()
     private var isCurrent = false
     private var replica: Replica?
-    private var lastStep = Instant.zero
     /// The operations as they were last logged. A step that fails is taken again.
     private var logged: [String] = []
 
-    /// After a longer gap between two steps, no condition is known to have lasted.
-    private static let gap = Instant.Span.seconds(15)
     private static let inputs = [
         SystemKeys.volumes, SystemKeys.transfers, SystemKeys.reboots, SystemKeys.machineMarks,
     ]
@@ -39,9 +36,6 @@ final class VolumeDriver {
             transaction: { [unowned self] view, now in
                 guard isCurrent, let leadership = leadership(), let cluster = client.clusterID
                 else { return nil }
-                if now.since(exchange(&lastStep, with: now)) > VolumeDriver.gap {
-                    controller = VolumeController()
-                }
                 let context = VolumeController.Context(
                     now: now, time: Loop.wallClock.nanoseconds, leadership: leadership,
                     cluster: cluster

@@ -24,14 +24,13 @@ final class VolumeJob {
         self.then = then
         let tls = options.store.certificates.map { [$0.certificate, $0.key, $0.authority] } ?? []
         let target = ExecTarget(
-            hasTerminal: false, command: [ExecTarget.program, "volume", "run"] + tls)
-        let words = [
-            "--quiet", "--pipe", "--collect", "--same-dir", "--description=Copy volumes",
-            "--property=LogLevelMax=warning", ExecTarget.program,
-            ExecSupervisor.Mode.onHost.rawValue,
-        ]
+            hasTerminal: false, command: [SchedulerPrograms.own, "volume", "run"] + tls)
+        let words =
+            SchedulerPrograms.transient("Copy volumes") + [
+                "--pipe", "--same-dir", SchedulerPrograms.own, ExecSupervisor.Mode.onHost.rawValue,
+            ]
         let program = Child.Program(
-            "systemd-run", words + target.arguments, environment: Subprocess.environment,
+            words[0], words.dropFirst() + target.arguments, environment: Subprocess.environment,
             input: .piped, output: .piped)
         do throws(LoopFailure) {
             child = try Child.start(on: loop, program) { _ in self.finish { $0.hasExited = true } }

@@ -63,7 +63,7 @@ final class VolumeShell {
         else { return nil }
         sessions.updateValue(session, forKey: name)?.fail(
             .cancelled, "another call has replaced this one")
-        return [ExecTarget.program] + VolumeHelper.arguments(.receive, task)
+        return [SchedulerPrograms.own] + VolumeHelper.arguments(.receive, task)
     }
 
     private func plan() {
