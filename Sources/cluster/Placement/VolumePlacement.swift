@@ -195,8 +195,9 @@ extension Placement {
         }
         guard let machine = machines.known(site.machine).flatMap({ machines.hosts[$0].machine })
         else {
-            return "\(place), which is offline. The unit starts when that machine returns; if "
-                + "it never will, use 'martlet volume promote' or 'restore', or give the data up with '\(command)'"
+            return "\(place), which is offline. The unit starts when that machine returns, or when "
+                + "a standby copy is promoted ('martlet volume promote'). If neither can happen, use "
+                + "'martlet volume restore', or give the data up with '\(command)'"
         }
         guard !sites.allSatisfy({ $0.isOn(machine) }) else { return place }
         return "the \(site.volume) was on '\(site.machine)', which now has another machine ID. To "

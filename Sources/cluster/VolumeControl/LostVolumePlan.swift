@@ -17,7 +17,7 @@ package struct LostVolumePlan<Backup: Comparable> {
             if let machine = requests.compactMap(\.machineWithCopy).first {
                 skip(
                     group,
-                    "is not restored, because '\(machine)' has a copy that may be newer. See 'martlet volume list'"
+                    "is not restored, because '\(machine)' has a copy that may be newer. See 'martlet volume list' and 'martlet volume promote'"
                 )
             } else if let newest = requests.compactMap(backup).max() {
                 restores.append((group.data, group.machine, newest))

@@ -77,6 +77,6 @@ enum Paths {
         guard bytes > free - min(free, reserve) else { return }
         throw VolumeFailure(
             "'\(ThisMachine.name)' has too little space: the copy needs \(bytes / 1_000_000 + 1) MB more, "
-                + "\(free / 1_000_000) MB are free, and \(reserve / 1_000_000) MB must stay so")
+                + "\(free / 1_000_000) MB are free, and \(reserve / 1_000_000) MB are reserved")
     }
 }

@@ -95,7 +95,8 @@ package struct VolumeRestoreVerb: Verb {
             return session.print(
                 .strings(names),
                 or: names.isEmpty
-                    ? "no volume was restored" : "restored \(Formatting.names(names))".printable)
+                    ? "no volume was restored. Those of machines that 'martlet machine list' still shows online are not lost"
+                    : "restored \(Formatting.names(names))".printable)
         }
         let client = try VolumeClient(session, for: name)
         let request = try client.request(name, on: machine)

@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 package import CommandBase
 internal import EventLoop
 internal import Tickets
@@ -40,10 +41,22 @@ extension VolumeClient {
                 if frame.isEmpty { ended += 1 }
             }
         }
-        try call.finish()
+        do throws(CommandError) { try call.finish() } catch { throw explaining(error, data) }
         guard ended == data.outermostVolumes.count else {
             throw .failed("the archive from '\(machine)' is incomplete")
         }
+    }
+
+    /// Names an operation that may have stopped the units, or taken the files away.
+    private func explaining(_ error: CommandError, _ data: VolumeSet) -> CommandError {
+        let operations = (try? VolumeClient(session, for: data.name))?.view.volumeTransfers
+            .operations(on: data)
+        guard let other = operations?.last(where: { $0.isUnderWay && $0.kind != .replicate }) else {
+            return error
+        }
+        return .failed(
+            "\(error.message). Another operation is \(other.activity.printable); try again after it"
+        )
     }
 
     /// Unpacks the archives on the operation's target, and returns it with that copy. `next` returns no
