@@ -14,5 +14,6 @@ func volumeViolation(_ bytes: [UInt8]) -> String? {
             return "the frames depend on how the bytes arrive"
         }
     }
-    return decoder.add(Frames.encode(bytes)) == [bytes] ? nil : "a frame changes when it is encoded"
+    let decoded = Frames.encode(bytes).flatMap { decoder.add([$0]) ?? [] }
+    return decoded == [bytes] ? nil : "a frame changes when it is encoded"
 }
