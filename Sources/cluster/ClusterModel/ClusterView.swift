@@ -1,3 +1,4 @@
+internal import Base
 package import NetworkModel
 package import Volumes
 package import Wire
@@ -191,11 +192,6 @@ extension Array {
     /// order, so that is usually the end.
     fileprivate func insertionIndex(_ isBefore: (Element) -> Bool) -> Int {
         guard let last, !isBefore(last) else { return count }
-        var (low, high) = (0, count - 1)
-        while low < high {
-            let middle = (low + high) / 2
-            if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        return partition { !isBefore($0) }
     }
 }

@@ -35,8 +35,7 @@ extension ClusterView {
     ) -> Finding? {
         let age = now.since(Instant(nanoseconds: copy.time))
         guard copy.role == .standby, machines[copy.source] != nil, age > Limits.standbySlack,
-            let interval = copy.contents.units.compactMap({ specs[$0]?.spec.standby?.interval })
-                .min(),
+            let interval = copy.contents.units.compactMap({ specs[$0]?.spec }).standby?.interval,
             age.nanoseconds > 2 * interval.nanoseconds + Limits.standbySlack.nanoseconds
         else { return nil }
         let operations = volumeTransfers.operations(on: copy.contents)
@@ -119,9 +118,7 @@ extension ClusterView {
     func promotionNotice(for data: VolumeSet, _ specs: inout SpecCache) -> String {
         guard let copy = volumeTransfers.standby(of: data), copy.role == .standby, copy.fenced,
             machines.has(copy.machine, id: copy.machineID),
-            let limit = copy.contents.units.compactMap({ specs[$0]?.spec.standby }).min(by: {
-                $0.interval < $1.interval
-            })?.promote
+            let limit = copy.contents.units.compactMap({ specs[$0]?.spec }).standby?.promote
         else { return "" }
         return
             "; its standby copy on '\(copy.machine)' takes over by itself if it is at most \(limit.wholeSeconds) s behind"

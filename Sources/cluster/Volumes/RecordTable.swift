@@ -1,3 +1,4 @@
+internal import Base
 internal import Wire
 
 /// Records of one kind, sorted by key, with an index by unit.
@@ -6,7 +7,7 @@ struct RecordTable<Record: VolumeSetRecord & Equatable & Sendable>: Equatable, S
     private var byUnit: [String: [[UInt8]: Record]] = [:]
 
     mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
-        let index = position(of: key)
+        let index = all.partition { !$0.key.lexicographicallyPrecedes(key) }
         if index < all.count, all[index].key == key {
             for unit in all.remove(at: index).contents.units {
                 byUnit[unit]?[key] = nil
@@ -27,18 +28,5 @@ struct RecordTable<Record: VolumeSetRecord & Equatable & Sendable>: Equatable, S
         return found.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value).filter {
             $0.contents.overlaps(data)
         }
-    }
-
-    private func position(of key: [UInt8]) -> Int {
-        var (low, high) = (0, all.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if all[middle].key.lexicographicallyPrecedes(key) {
-                low = middle + 1
-            } else {
-                high = middle
-            }
-        }
-        return low
     }
 }

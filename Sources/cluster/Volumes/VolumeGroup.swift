@@ -54,10 +54,7 @@ package struct VolumeGroup: Equatable, Sendable {
 
     private var orderedSpecs: [UnitSpec] { data.units.compactMap { specs[$0] } }
 
-    /// Of several policies, the one with the shortest interval applies.
-    package var standby: StandbyPolicy? {
-        orderedSpecs.compactMap(\.standby).min { $0.interval < $1.interval }
-    }
+    package var standby: StandbyPolicy? { orderedSpecs.standby }
 
     /// Nil unless a unit sets one. `Backup=no` applies if no other unit asks for backups.
     package var backup: BackupPolicy? {
@@ -95,6 +92,11 @@ package struct VolumeGroup: Equatable, Sendable {
     package func isOnline(_ machines: [String: MachineRecord]) -> Bool {
         machines.has(machine, id: machineID)
     }
+}
+
+extension [UnitSpec] {
+    /// Of several policies, the one with the shortest interval applies.
+    package var standby: StandbyPolicy? { compactMap(\.standby).min { $0.interval < $1.interval } }
 }
 
 extension [String: MachineRecord] {
