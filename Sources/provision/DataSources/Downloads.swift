@@ -11,7 +11,7 @@ extension DataSources {
 
     /// Follows redirects, verifies TLS and uses the proxy that the environment names.
     package func download(_ url: String) throws(Diagnostic) -> SourceData {
-        let name = DataSources.redacted(url)
+        let name = URLText.redacted(url)
         let downloader = Downloader(
             .init(agent: "martlet", timeout: Limits.downloadTimeout, caFile: nil, proxy: nil))
         let limit = CloudConfig::Limits.text
@@ -40,15 +40,6 @@ extension DataSources {
         let listed = (try? JSON(parsing: bytes))?.items?.compactMap { $0["key"]?.text }
         return Metadata(hostName: nil, sshKeys: listed ?? [String(decoding: bytes, as: UTF8.self)])
             .sshKeys
-    }
-
-    /// Without the user, password and query.
-    static func redacted(_ url: String) -> String {
-        let plain = url.prefix { $0 != "?" && $0 != "#" }
-        guard let scheme = plain.firstRange(of: "://"), let at = plain.lastIndex(of: "@"),
-            at >= scheme.upperBound
-        else { return String(plain) }
-        return String(plain[..<scheme.upperBound] + plain[at...].dropFirst())
     }
 
     enum Attempt<Value> {

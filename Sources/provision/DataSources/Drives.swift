@@ -20,7 +20,7 @@ extension DataSources {
         }
         let base = seed.hasSuffix("/") ? seed : seed + "/"
         return SourceData(
-            name: "NoCloud \(DataSources.redacted(seed))",
+            name: "NoCloud \(URLText.redacted(seed))",
             text: try download(base + "user-data").text,
             metadata: try Metadata(noCloud: download(base + "meta-data").text))
     }

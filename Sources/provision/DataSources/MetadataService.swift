@@ -20,7 +20,7 @@ struct MetadataService {
         var request = HTTPClient.Request(
             url: baseURL + path, body: body, authorization: nil, limit: CloudConfig::Limits.text)
         (request.method, request.headers) = (method, headers)
-        return try sources.retrying("cannot fetch '\(DataSources.redacted(request.url))'") {
+        return try sources.retrying("cannot fetch '\(URLText.redacted(request.url))'") {
             var result: Result<HTTPClient.Response, HTTPClient.Failure>?
             client.send(request) { result = $0 }
             _ = sources.loop.run(for: .seconds(60)) { result != nil }
@@ -50,7 +50,7 @@ struct MetadataService {
     func document(_ path: String) throws(Diagnostic) -> [UInt8] {
         guard let bytes = try request(path) else {
             throw Diagnostic(
-                .error, "cannot fetch '\(DataSources.redacted(baseURL + path))': HTTP status 404")
+                .error, "cannot fetch '\(URLText.redacted(baseURL + path))': HTTP status 404")
         }
         return bytes
     }

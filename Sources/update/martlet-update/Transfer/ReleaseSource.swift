@@ -14,15 +14,8 @@ struct ReleaseSource: Sendable {
 
     /// For people.
     var description: String {
-        guard case .omaha(_, let group) = kind else { return Self.withoutPassword(url) }
-        return "\(Self.withoutPassword(url)), group '\(group)'"
-    }
-
-    static func withoutPassword(_ url: String) -> String {
-        guard let scheme = url.firstRange(of: "://"),
-            let at = url[scheme.upperBound...].prefix(while: { $0 != "/" }).lastIndex(of: "@")
-        else { return url }
-        return String(url[..<scheme.upperBound] + url[at...].dropFirst())
+        guard case .omaha(_, let group) = kind else { return URLText.redacted(url) }
+        return "\(URLText.redacted(url)), group '\(group)'"
     }
 
     func check(on disk: BootDisk) -> UpdateAgent.Outcome {
@@ -36,7 +29,7 @@ struct ReleaseSource: Sendable {
             case .refused(let status): throw UpdateError.failed("the server answered '\(status)'")
             }
         } catch {
-            return .unavailable("\(Self.withoutPassword(url)): \(error)")
+            return .unavailable("\(URLText.redacted(url)): \(error)")
         }
     }
 

@@ -75,7 +75,7 @@ final class TransferThread {
                         try writer.finish()
                         return .done
                     } catch {
-                        outcome = .failed("\(ReleaseSource.withoutPassword(url)): \(error)")
+                        outcome = .failed("\(URLText.redacted(url)): \(error)")
                     }
                 }
                 return outcome
