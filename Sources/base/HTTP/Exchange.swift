@@ -49,11 +49,12 @@ package final class Exchange {
         connection.write(reply, to: method)
     }
 
-    /// The head of an answer whose body comes bit by bit: see `send` and `end`.
-    package func begin(_ status: Int, _ headers: [(String, String)]) {
+    /// The head of an answer whose body comes bit by bit: see `send` and `end`. With a `length`,
+    /// the caller must send exactly that many bytes, or disconnect.
+    package func begin(_ status: Int, _ headers: [(String, String)], length: Int? = nil) {
         guard mayAnswer() else { return }
         phase = .streaming
-        connection.begin(status, headers)
+        connection.begin(status, headers, length: length)
     }
 
     /// False when nobody is there any more.

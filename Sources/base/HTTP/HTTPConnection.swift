@@ -27,6 +27,8 @@ final class HTTPConnection {
     private var exchange: Exchange?
     /// Whether the streamed response uses chunked encoding.
     private var isChunked = false
+    /// Whether the streamed response can end without closing the connection.
+    private var isDelimited = false
     /// The client has shut down its side and waits for the response.
     private var isHalfClosed = false
     private var isLast = false
@@ -175,10 +177,11 @@ final class HTTPConnection {
         out += Reply.lineEnd
     }
 
-    func begin(_ status: Int, _ headers: [(String, String)]) {
-        isChunked = parser.isHTTP11
+    func begin(_ status: Int, _ headers: [(String, String)], length: Int?) {
+        isChunked = parser.isHTTP11 && length == nil
+        isDelimited = isChunked || length != nil
         stream.send { out in
-            Reply.writeHead(status, headers, length: nil, to: &out)
+            Reply.writeHead(status, headers, length: length, to: &out)
             if self.isChunked { out += "Transfer-Encoding: chunked\r\n".utf8 }
             self.endHead(&out)
         }
@@ -191,7 +194,7 @@ final class HTTPConnection {
             stream.send { out in if out.isEmpty { out = bytes } else { out += bytes } }
         }
         if part.isLast {
-            answered(isDelimited: isChunked)
+            answered(isDelimited: isDelimited)
         } else if stream.buffered > Limits.unsent {
             close()
         }
