@@ -6,4 +6,6 @@ package enum Limits {
     package static let depth = 64
     /// Texts, lists and maps of one file, with all that its aliases repeat.
     package static let nodes = 200_000
+    /// A long text counts as one more node for each this many bytes.
+    static let bytesPerNode = 32
 }

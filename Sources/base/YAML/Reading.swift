@@ -133,7 +133,7 @@ private struct TreeBuilder {
             var value = YAML(.scalar(event.text, isPlain: isPlain), line: event.line)
             value.isBinary = isBinary
             value.tag = tag
-            try add(value, 1, event.anchor)
+            try add(value, 1 + event.text.utf8.count / Limits.bytesPerNode, event.anchor)
         case CYAML_ALIAS:
             guard let known = event.anchor.flatMap({ anchors[$0] }) else {
                 throw fault(event, "'*\(event.anchor ?? "")' is an unknown alias")
@@ -162,7 +162,8 @@ private struct TreeBuilder {
         guard nodes <= Limits.nodes else {
             throw YAML.Fault(
                 line: value.line,
-                message: "the file has more than \(Limits.nodes) values after expanding aliases"
+                message:
+                    "the file has more than \(Limits.nodes) values, or too much text, after expanding aliases"
             )
         }
         if let anchor { anchors[anchor] = (value, weight) }
