@@ -143,8 +143,9 @@ package struct ConfigFile: Equatable, Sendable {
         if text.hasPrefix("\"") { return try quoted(text.dropFirst(), number) }
         var value = ""
         for character in text {
-            if character == "#", value.last == " " || value.last == "\t" || value.isEmpty { break }
-            value.append(character)
+            if character == "#", value.last?.isWhitespace ?? true { break }
+            // Text that was pasted from a web page has no-break spaces.
+            value.append(character.isWhitespace && !character.isASCII ? " " : character)
         }
         return String(ConfigFile.trim(Substring(value)))
     }
@@ -186,8 +187,8 @@ package struct ConfigFile: Equatable, Sendable {
 
     private static func trim(_ text: Substring) -> Substring {
         var text = text
-        while let first = text.first, first == " " || first == "\t" { text.removeFirst() }
-        while let last = text.last, last == " " || last == "\t" { text.removeLast() }
+        while let first = text.first, first.isWhitespace { text.removeFirst() }
+        while let last = text.last, last.isWhitespace { text.removeLast() }
         return text
     }
 
