@@ -540,7 +540,7 @@ const ProtobufCMessageDescriptor martlet__omaha__omaha_stage__descriptor =
   (ProtobufCMessageInit) martlet__omaha__omaha_stage__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__omaha__omaha_group__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__omaha__omaha_group__field_descriptors[8] =
 {
   {
     "name",
@@ -626,6 +626,18 @@ static const ProtobufCFieldDescriptor martlet__omaha__omaha_group__field_descrip
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "timeout_seconds",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Omaha__OmahaGroup, timeout_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__omaha__omaha_group__field_indices_by_name[] = {
   1,   /* field[1] = channel */
@@ -635,11 +647,12 @@ static const unsigned martlet__omaha__omaha_group__field_indices_by_name[] = {
   2,   /* field[2] = pin */
   6,   /* field[6] = resumes */
   4,   /* field[4] = stages */
+  7,   /* field[7] = timeout_seconds */
 };
 static const ProtobufCIntRange martlet__omaha__omaha_group__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__omaha__omaha_group__descriptor =
 {
@@ -649,14 +662,14 @@ const ProtobufCMessageDescriptor martlet__omaha__omaha_group__descriptor =
   "Martlet__Omaha__OmahaGroup",
   "martlet.omaha",
   sizeof(Martlet__Omaha__OmahaGroup),
-  7,
+  8,
   martlet__omaha__omaha_group__field_descriptors,
   martlet__omaha__omaha_group__field_indices_by_name,
   1,  martlet__omaha__omaha_group__number_ranges,
   (ProtobufCMessageInit) martlet__omaha__omaha_group__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__omaha__omaha_application__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__omaha__omaha_application__field_descriptors[6] =
 {
   {
     "id",
@@ -718,9 +731,22 @@ static const ProtobufCFieldDescriptor martlet__omaha__omaha_application__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "extra_files",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Omaha__OmahaApplication, n_extra_files),
+    offsetof(Martlet__Omaha__OmahaApplication, extra_files),
+    &martlet__omaha__omaha_package__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__omaha__omaha_application__field_indices_by_name[] = {
   3,   /* field[3] = channels */
+  5,   /* field[5] = extra_files */
   4,   /* field[4] = groups */
   0,   /* field[0] = id */
   1,   /* field[1] = name */
@@ -729,7 +755,7 @@ static const unsigned martlet__omaha__omaha_application__field_indices_by_name[]
 static const ProtobufCIntRange martlet__omaha__omaha_application__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__omaha__omaha_application__descriptor =
 {
@@ -739,7 +765,7 @@ const ProtobufCMessageDescriptor martlet__omaha__omaha_application__descriptor =
   "Martlet__Omaha__OmahaApplication",
   "martlet.omaha",
   sizeof(Martlet__Omaha__OmahaApplication),
-  5,
+  6,
   martlet__omaha__omaha_application__field_descriptors,
   martlet__omaha__omaha_application__field_indices_by_name,
   1,  martlet__omaha__omaha_application__number_ranges,
@@ -862,7 +888,7 @@ const ProtobufCMessageDescriptor martlet__omaha__omaha_stage_record__descriptor 
   (ProtobufCMessageInit) martlet__omaha__omaha_stage_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__omaha__omaha_instance__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__omaha__omaha_instance__field_descriptors[10] =
 {
   {
     "alias",
@@ -948,12 +974,51 @@ static const ProtobufCFieldDescriptor martlet__omaha__omaha_instance__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "fell_back",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Omaha__OmahaInstance, fell_back),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "resumes",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Omaha__OmahaInstance, resumes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "silent",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Omaha__OmahaInstance, silent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__omaha__omaha_instance__field_indices_by_name[] = {
   0,   /* field[0] = alias */
   5,   /* field[5] = error_code */
+  7,   /* field[7] = fell_back */
   1,   /* field[1] = group */
+  8,   /* field[8] = resumes */
   6,   /* field[6] = seen */
+  9,   /* field[9] = silent */
   4,   /* field[4] = state */
   3,   /* field[3] = target */
   2,   /* field[2] = version */
@@ -961,7 +1026,7 @@ static const unsigned martlet__omaha__omaha_instance__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__omaha__omaha_instance__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__omaha__omaha_instance__descriptor =
 {
@@ -971,7 +1036,7 @@ const ProtobufCMessageDescriptor martlet__omaha__omaha_instance__descriptor =
   "Martlet__Omaha__OmahaInstance",
   "martlet.omaha",
   sizeof(Martlet__Omaha__OmahaInstance),
-  7,
+  10,
   martlet__omaha__omaha_instance__field_descriptors,
   martlet__omaha__omaha_instance__field_indices_by_name,
   1,  martlet__omaha__omaha_instance__number_ranges,

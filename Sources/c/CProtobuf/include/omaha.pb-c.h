@@ -124,10 +124,14 @@ struct  Martlet__Omaha__OmahaGroup
    * Incremented to end a halt.
    */
   uint64_t resumes;
+  /*
+   * How long a machine may be silent after it has installed a release; 0 for the default.
+   */
+  uint32_t timeout_seconds;
 };
 #define MARTLET__OMAHA__OMAHA_GROUP__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__omaha__omaha_group__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0,NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0,NULL, 0, 0, 0 }
 
 
 struct  Martlet__Omaha__OmahaApplication
@@ -141,10 +145,15 @@ struct  Martlet__Omaha__OmahaApplication
   Martlet__Omaha__OmahaChannel **channels;
   size_t n_groups;
   Martlet__Omaha__OmahaGroup **groups;
+  /*
+   * Further files of a version, which are offered after its payload.
+   */
+  size_t n_extra_files;
+  Martlet__Omaha__OmahaPackage **extra_files;
 };
 #define MARTLET__OMAHA__OMAHA_APPLICATION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__omaha__omaha_application__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0,NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0,NULL, 0,NULL }
 
 
 /*
@@ -197,10 +206,19 @@ struct  Martlet__Omaha__OmahaInstance
    * Seconds since 1970; updated at most once an hour.
    */
   uint64_t seen;
+  /*
+   * Whether it booted `target` and fell back, and the group's `resumes` at that time.
+   */
+  protobuf_c_boolean fell_back;
+  uint64_t resumes;
+  /*
+   * Whether it counts as failed only because it has not been heard since it installed `target`.
+   */
+  protobuf_c_boolean silent;
 };
 #define MARTLET__OMAHA__OMAHA_INSTANCE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__omaha__omaha_instance__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__OMAHA__OMAHA_STATE__OMAHA_STATE_IDLE, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__OMAHA__OMAHA_STATE__OMAHA_STATE_IDLE, 0, 0, 0, 0, 0 }
 
 
 /* Martlet__Omaha__OmahaPackage methods */

@@ -209,6 +209,8 @@ package struct OmahaGroup: WireMessage {
     package var maxFailurePercent: UInt32
     /// Incremented to end a halt.
     package var resumes: UInt64
+    /// How long a machine may be silent after it has installed a release; 0 for the default.
+    package var timeoutSeconds: UInt32
 
     package init() { self.init(name: "") }
 
@@ -219,7 +221,8 @@ package struct OmahaGroup: WireMessage {
         paused: Bool = false,
         stages: [OmahaStage] = [],
         maxFailurePercent: UInt32 = 0,
-        resumes: UInt64 = 0
+        resumes: UInt64 = 0,
+        timeoutSeconds: UInt32 = 0
     ) {
         self.name = name
         self.channel = channel
@@ -228,6 +231,7 @@ package struct OmahaGroup: WireMessage {
         self.stages = stages
         self.maxFailurePercent = maxFailurePercent
         self.resumes = resumes
+        self.timeoutSeconds = timeoutSeconds
     }
 }
 
@@ -256,6 +260,7 @@ extension OmahaGroup: @unsafe Packed {
         stages = unsafe Array(unpacking: raw.stages, raw.n_stages)
         maxFailurePercent = unsafe raw.max_failure_percent
         resumes = unsafe raw.resumes
+        timeoutSeconds = unsafe raw.timeout_seconds
     }
 
     func pack(into raw: inout Martlet__Omaha__OmahaGroup, _ arena: Arena) {
@@ -267,6 +272,7 @@ extension OmahaGroup: @unsafe Packed {
         unsafe raw.stages = arena.copy(stages)
         unsafe raw.max_failure_percent = maxFailurePercent
         unsafe raw.resumes = resumes
+        unsafe raw.timeout_seconds = timeoutSeconds
     }
 }
 
@@ -276,6 +282,8 @@ package struct OmahaApplication: WireMessage {
     package var packages: [OmahaPackage]
     package var channels: [OmahaChannel]
     package var groups: [OmahaGroup]
+    /// Further files of a version, which are offered after its payload.
+    package var extraFiles: [OmahaPackage]
 
     package init() { self.init(id: "") }
 
@@ -284,13 +292,15 @@ package struct OmahaApplication: WireMessage {
         name: String = "",
         packages: [OmahaPackage] = [],
         channels: [OmahaChannel] = [],
-        groups: [OmahaGroup] = []
+        groups: [OmahaGroup] = [],
+        extraFiles: [OmahaPackage] = []
     ) {
         self.id = id
         self.name = name
         self.packages = packages
         self.channels = channels
         self.groups = groups
+        self.extraFiles = extraFiles
     }
 }
 
@@ -317,6 +327,7 @@ extension OmahaApplication: @unsafe Packed {
         packages = unsafe Array(unpacking: raw.packages, raw.n_packages)
         channels = unsafe Array(unpacking: raw.channels, raw.n_channels)
         groups = unsafe Array(unpacking: raw.groups, raw.n_groups)
+        extraFiles = unsafe Array(unpacking: raw.extra_files, raw.n_extra_files)
     }
 
     func pack(into raw: inout Martlet__Omaha__OmahaApplication, _ arena: Arena) {
@@ -328,6 +339,8 @@ extension OmahaApplication: @unsafe Packed {
         unsafe raw.channels = arena.copy(channels)
         unsafe raw.n_groups = groups.count
         unsafe raw.groups = arena.copy(groups)
+        unsafe raw.n_extra_files = extraFiles.count
+        unsafe raw.extra_files = arena.copy(extraFiles)
     }
 }
 
@@ -415,6 +428,11 @@ package struct OmahaInstance: WireMessage {
     package var errorCode: Int64
     /// Seconds since 1970; updated at most once an hour.
     package var seen: UInt64
+    /// Whether it booted `target` and fell back, and the group's `resumes` at that time.
+    package var fellBack: Bool
+    package var resumes: UInt64
+    /// Whether it counts as failed only because it has not been heard since it installed `target`.
+    package var silent: Bool
 
     package init() { self.init(alias: "") }
 
@@ -425,7 +443,10 @@ package struct OmahaInstance: WireMessage {
         target: String = "",
         state: OmahaState = OmahaState(rawValue: 0),
         errorCode: Int64 = 0,
-        seen: UInt64 = 0
+        seen: UInt64 = 0,
+        fellBack: Bool = false,
+        resumes: UInt64 = 0,
+        silent: Bool = false
     ) {
         self.alias = alias
         self.group = group
@@ -434,6 +455,9 @@ package struct OmahaInstance: WireMessage {
         self.state = state
         self.errorCode = errorCode
         self.seen = seen
+        self.fellBack = fellBack
+        self.resumes = resumes
+        self.silent = silent
     }
 }
 
@@ -462,6 +486,9 @@ extension OmahaInstance: @unsafe Packed {
         state = unsafe OmahaState(rawValue: Int32(bitPattern: raw.state.rawValue))
         errorCode = unsafe raw.error_code
         seen = unsafe raw.seen
+        fellBack = unsafe raw.fell_back != 0
+        resumes = unsafe raw.resumes
+        silent = unsafe raw.silent != 0
     }
 
     func pack(into raw: inout Martlet__Omaha__OmahaInstance, _ arena: Arena) {
@@ -472,5 +499,8 @@ extension OmahaInstance: @unsafe Packed {
         unsafe raw.state = .init(rawValue: UInt32(bitPattern: state.rawValue))
         unsafe raw.error_code = errorCode
         unsafe raw.seen = seen
+        unsafe raw.fell_back = fellBack ? 1 : 0
+        unsafe raw.resumes = resumes
+        unsafe raw.silent = silent ? 1 : 0
     }
 }
