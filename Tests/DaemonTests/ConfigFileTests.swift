@@ -23,6 +23,11 @@ private func faults(_ text: String) -> [String] {
 }
 
 struct ConfigFileTests {
+    @Test func aNoBreakSpaceIsASpaceUnlessItIsQuoted() throws {
+        let file = try read("\u{A0}name\u{A0}=\u{A0}a\u{202F}b\u{A0}# c\ndata = \"a\u{A0}b\"\n")
+        #expect(file["name"]?.value == "a b" && file["data"]?.value == "a\u{A0}b")
+    }
+
     @Test func aFileIsRead() throws {
         let file = try read(
             """

@@ -36,6 +36,15 @@ import YAML
         #expect(fault?.description == complaint)
     }
 
+    @Test func aliasesOfALongTextCountByItsLength() throws {
+        let text = "- &x \(String(repeating: "a", count: 1 << 20))\n"
+        _ = try read(text + "- *x\n")
+        let fault = #expect(throws: YAML.Fault.self) {
+            try read(text + String(repeating: "- *x\n", count: 5_000))
+        }
+        #expect(fault?.message.contains("too much text") == true)
+    }
+
     @Test func whatGrowsIsBounded() {
         let deep = String(repeating: "[", count: 5_000)
         let laughs = (1...12).reduce("a0: &a0 [x, x]\n") {
