@@ -319,7 +319,7 @@ let package = Package(
                 "DiscoveryConfig",
                 "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "ClusterModel", "Wire", "Base",
-                "Balance",
+                "Balance", "Fetch",
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
             ]),
         // scheduler

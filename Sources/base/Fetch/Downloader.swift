@@ -10,7 +10,7 @@ internal import CCurl
         package var timeout: Instant.Span
         /// A PEM file of the only CAs to trust; nil for the system's.
         package var caFile: String?
-        /// Nil for the one that `https_proxy` and its like name.
+        /// Nil for that of `ProxySettings`.
         package var proxy: String?
 
         package init(agent: String, timeout: Instant.Span, caFile: String?, proxy: String?) {
@@ -74,8 +74,9 @@ internal import CCurl
             unsafe ccurl_session_close(easy)
         }
         unsafe ccurl_session_download(
-            easy, settings.caFile ?? "", settings.proxy ?? "", url.hasPrefix("https:"), offset,
+            easy, settings.caFile ?? "", url.hasPrefix("https:"), offset,
             xml.isEmpty ? 0 : 2 * seconds)
+        unsafe ProxySettings.configure(easy, for: url, proxy: settings.proxy)
         var status = 0
         var error = [UInt8](repeating: 0, count: Int(CURL_ERROR_SIZE))
         let code = unsafe ccurl_session_perform(
@@ -86,12 +87,11 @@ internal import CCurl
                     .takeUnretainedValue()
                 return owner.receiver!(piece) ? piece.count : 0
             }, Unmanaged.passUnretained(self).toOpaque(), &status, &error)
-        let detail = String(decoding: error.prefix { $0 != 0 }, as: UTF8.self)
-        return Self.result(code, status: status, detail: detail, timeout: seconds)
+        return Self.result(code, status: status, message: code.message(error), timeout: seconds)
     }
 
     private static func result(
-        _ code: CURLcode, status: Int, detail: String, timeout: Int
+        _ code: CURLcode, status: Int, message: String, timeout: Int
     ) -> Result<Void, Failure> {
         if status == 416 { return .failure(.rangeRefused) }
         switch code {
@@ -101,9 +101,7 @@ internal import CCurl
         case CURLE_HTTP_RETURNED_ERROR: return .failure(.failed("HTTP status \(status)"))
         case CURLE_OPERATION_TIMEDOUT:
             return .failure(.failed("timed out: the server stalled for \(timeout) s"))
-        default:
-            let message = detail.isEmpty ? unsafe String(cString: ccurl_words(code)) : detail
-            return .failure(.failed(message))
+        default: return .failure(.failed(message))
         }
     }
 }

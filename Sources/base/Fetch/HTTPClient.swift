@@ -5,7 +5,7 @@ package import EventLoop
 /// An HTTP(S) client for one server whose responses must be trusted and read whole.
 ///
 /// Unlike `Fetcher`, it verifies the server's certificate and name, resolves names and keeps its
-/// connection. Requests run in order on a worker thread. It follows no redirects and uses no proxy.
+/// connection. Requests run in order on a worker thread. It follows no redirects.
 package final class HTTPClient {
     package struct Settings: Sendable {
         package var agent: String
@@ -15,10 +15,13 @@ package final class HTTPClient {
         package var authorityPEM: [UInt8]?
         package var certificatePEM: [UInt8]?
         package var keyPEM: [UInt8]?
+        /// The server is outside the cluster, so `ProxySettings` apply.
+        package var usesProxy: Bool
 
-        package init(agent: String, timeout: Instant.Span) {
+        package init(agent: String, timeout: Instant.Span, usesProxy: Bool = false) {
             self.agent = agent
             self.timeout = timeout
+            self.usesProxy = usesProxy
         }
     }
 
@@ -71,12 +74,14 @@ package final class HTTPClient {
 /// One libcurl handle, used with blocking calls.
 @safe private final class CurlSession {
     private let easy: UnsafeMutableRawPointer?
+    private let usesProxy: Bool
     private var body: [UInt8] = []
     private var limit = 0
 
     init(_ settings: HTTPClient.Settings) {
         let seconds = max(1, Int(settings.timeout.nanoseconds / 1_000_000_000))
         unsafe easy = ccurl_session(settings.agent, seconds)
+        usesProxy = settings.usesProxy
         set(CURLOPT_CAINFO_BLOB, settings.authorityPEM)
         set(CURLOPT_SSLCERT_BLOB, settings.certificatePEM)
         set(CURLOPT_SSLKEY_BLOB, settings.keyPEM)
@@ -98,6 +103,7 @@ package final class HTTPClient {
         let headers =
             request.headers + (request.authorization.map { ["Authorization: \($0)"] } ?? [])
         unsafe ccurl_session_method(easy, request.method ?? "")
+        if usesProxy { unsafe ProxySettings.configure(easy, for: request.url) }
         var status = 0
         var error = [UInt8](repeating: 0, count: Int(CURL_ERROR_SIZE))
         let code = unsafe ccurl_session_perform(
@@ -107,8 +113,7 @@ package final class HTTPClient {
                 unsafe Unmanaged<CurlSession>.fromOpaque(session!).takeUnretainedValue()
                     .append(UnsafeRawBufferPointer(start: bytes, count: size * count))
             }, Unmanaged.passUnretained(self).toOpaque(), &status, &error)
-        let detail = String(decoding: error.prefix { $0 != 0 }, as: UTF8.self)
-        let message = detail.isEmpty ? unsafe String(cString: ccurl_words(code)) : detail
+        let message = code.message(error)
         switch code {
         case CURLE_OK: return .success(HTTPClient.Response(status: status, body: body))
         case CURLE_WRITE_ERROR: return .failure(.tooLarge)

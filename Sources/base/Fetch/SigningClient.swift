@@ -3,7 +3,7 @@ internal import CCurl
 
 /// An HTTP(S) client whose requests libcurl signs with AWS Signature Version 4.
 ///
-/// Its calls block. It verifies TLS, keeps its connection, follows no redirects and uses no proxy.
+/// Its calls block. It verifies TLS, keeps its connection, follows no redirects and uses `ProxySettings`.
 @safe package final class SigningClient {
     package struct Settings: Sendable {
         package var service: String
@@ -81,6 +81,7 @@ internal import CCurl
         let context = unsafe Unmanaged.passUnretained(self).toOpaque()
         let isDelete = if case .delete = method { true } else { false }
         unsafe ccurl_session_method(easy, isDelete ? "DELETE" : "")
+        unsafe ProxySettings.configure(easy, for: url)
         let code =
             switch method {
             case .get, .delete:
@@ -94,9 +95,7 @@ internal import CCurl
         if status >= 300 { return .failure(.refused(status: status, body: refusal)) }
         if code == CURLE_OK { return .success(()) }
         if code == CURLE_WRITE_ERROR { return .failure(.stopped) }
-        let detail = String(decoding: error.prefix { $0 != 0 }, as: UTF8.self)
-        return .failure(
-            .failed(detail.isEmpty ? unsafe String(cString: ccurl_words(code)) : detail))
+        return .failure(.failed(code.message(error)))
     }
 
     fileprivate func take(_ bytes: [UInt8]) -> Bool {

@@ -145,22 +145,25 @@ void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t si
     curl.easy_setopt(easy, CURLOPT_CAPATH, NULL);
 }
 
-void ccurl_session_download(CURL *easy, const char *ca_file, const char *proxy, bool is_https,
-                            long offset, long seconds) {
+void ccurl_session_download(CURL *easy, const char *ca_file, bool is_https, long offset,
+                            long seconds) {
     curl.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https,file");
     curl.easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L);
     curl.easy_setopt(easy, CURLOPT_MAXREDIRS, 10L);
     curl.easy_setopt(easy, CURLOPT_POSTREDIR, (long)CURL_REDIR_POST_ALL);
     curl.easy_setopt(easy, CURLOPT_REDIR_PROTOCOLS_STR, is_https ? "https" : "http,https");
     curl.easy_setopt(easy, CURLOPT_FAILONERROR, 1L);
-    curl.easy_setopt(easy, CURLOPT_NOPROXY, NULL);
     curl.easy_setopt(easy, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)offset);
     curl.easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 100L);
     curl.easy_setopt(easy, CURLOPT_TIMEOUT, seconds);
-    if (*proxy) curl.easy_setopt(easy, CURLOPT_PROXY, proxy);
     if (!*ca_file) return;
     curl.easy_setopt(easy, CURLOPT_CAINFO, ca_file);
     curl.easy_setopt(easy, CURLOPT_CAPATH, NULL);
+}
+
+void ccurl_session_proxy(CURL *easy, const char *proxy, const char *exceptions) {
+    curl.easy_setopt(easy, CURLOPT_PROXY, *proxy ? proxy : NULL);
+    curl.easy_setopt(easy, CURLOPT_NOPROXY, *exceptions ? exceptions : NULL);
 }
 
 void ccurl_session_method(CURL *easy, const char *method) {

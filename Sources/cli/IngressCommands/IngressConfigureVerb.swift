@@ -80,7 +80,8 @@ package struct IngressConfigureVerb: Verb {
         let given = { (value: String?) in value == IngressConfigureVerb.reset ? nil : value }
         if let url = given(acmeDirectory), !AcmeDirectory.isValid(url) {
             throw .usage(
-                "invalid --acme-directory '\(url.printable)': expected an https:// URL or 'none'")
+                "invalid --acme-directory '\(URLText.redacted(url).printable)': expected an https:// URL or 'none'"
+            )
         }
         if let contact = given(acmeContact), !AcmeDirectory.isContact(contact) {
             throw .usage("invalid --acme-contact '\(contact.printable)': expected an email address")

@@ -107,7 +107,9 @@ final class EtcdJoinService: Service {
     ) -> Action {
         let client =
             http
-            ?? HTTPClient(on: context.loop, .init(agent: context.software, timeout: Limits.probe))
+            ?? HTTPClient(
+                on: context.loop,
+                .init(agent: context.software, timeout: Limits.probe, usesProxy: true))
         http = client
         var request = HTTPClient.Request(
             url: url, body: body, authorization: nil, limit: Limits.file)

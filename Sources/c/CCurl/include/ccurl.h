@@ -35,10 +35,13 @@ void ccurl_session_close(CURL *easy);
 // Sets one of the CURLOPT_*_BLOB options. With CURLOPT_CAINFO_BLOB, only those CAs are trusted.
 void ccurl_session_pem(CURL *easy, CURLoption option, const void *pem, size_t size);
 
-// Makes a session follow redirects, use proxies and fail on an HTTP error. Strings may be empty.
+// Makes a session follow redirects and fail on an HTTP error. `ca_file` may be empty.
 // `seconds` limits the whole request; 0 for no limit.
-void ccurl_session_download(CURL *easy, const char *ca_file, const char *proxy, bool is_https,
-                            long offset, long seconds);
+void ccurl_session_download(CURL *easy, const char *ca_file, bool is_https, long offset,
+                            long seconds);
+
+// Makes a session use `proxy` for all hosts but `exceptions`. For an empty string the environment applies.
+void ccurl_session_proxy(CURL *easy, const char *proxy, const char *exceptions);
 
 // Replaces GET and POST in the following requests; empty restores them.
 void ccurl_session_method(CURL *easy, const char *method);

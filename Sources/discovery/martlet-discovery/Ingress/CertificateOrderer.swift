@@ -84,7 +84,8 @@ final class CertificateOrderer {
                 isBusy = false
                 return
             }
-            log.info("ordering a certificate for '\(host)' from \(record.directory)")
+            log.info(
+                "ordering a certificate for '\(host)' from \(URLText.redacted(record.directory))")
             Uacme(on: client.loop, records, accountKey: key).order(host) { [self] in
                 finish(host, record, $0, records)
             }

@@ -1,6 +1,7 @@
 import Base
 import Daemon
 import EventLoop
+import Fetch
 import Ingress
 import IngressKeys
 import IngressModel
@@ -75,8 +76,12 @@ struct Uacme {
             "--yes", "--type", "EC", "--confdir", Uacme.folder, "--acme-url", records.directory.url,
         ]
         let sandbox = ["setpriv", "--ambient-caps=-all", "--inh-caps=-all", "env"]
+        // The proxy's password must not be an argument, which every user could see.
+        let exporting = ["sh", "-c", #"while read -r v; do export "$v"; done; exec "$@""#, "sh"]
+        let variables = ProxySettings.current.variables.map { $0 + "\n" }.joined()
         Subprocess.start(
-            sandbox + trust + [Uacme.program] + options + words,
+            sandbox + trust + exporting + [Uacme.program] + options + words,
+            input: Array(variables.utf8),
             timeout: max(deadline.since(loop.now), .seconds(1)), on: loop, then: then)
     }
 
@@ -87,7 +92,8 @@ struct Uacme {
         guard result.status == 0 else {
             let isUnregistered = result.errors.contains("no account") && registration.status != 0
             let errors = isUnregistered ? registration.errors : result.errors
-            return .failure(Failure(reason: CertificateOrders.failure(in: errors)))
+            return .failure(
+                Failure(reason: CertificateOrders.failure(in: URLText.redacted(in: errors))))
         }
         do {
             let limit = ServerCertificate.limit.bytes

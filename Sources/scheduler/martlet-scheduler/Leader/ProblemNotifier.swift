@@ -99,7 +99,8 @@ final class ProblemNotifier {
     private func notify() {
         guard timer != nil, let request = tracker.takeRequest(at: Loop.wallClock) else { return }
         let settings = HTTPClient.Settings(
-            agent: "martlet-scheduler/\(Options.version)", timeout: ProblemNotifier.requestTimeout)
+            agent: "martlet-scheduler/\(Options.version)", timeout: ProblemNotifier.requestTimeout,
+            usesProxy: true)
         let http = self.http ?? HTTPClient(on: client.loop, settings)
         self.http = http
         var message = HTTPClient.Request(
