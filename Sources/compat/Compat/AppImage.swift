@@ -11,7 +11,13 @@ package struct AppImage: Equatable, Sendable {
     static let mountLabel = "rkt.mount."
     static let portLabel = "rkt.port."
 
+    /// In bytes.
+    package static let manifestLimit = 1 << 20
+
     package init(manifest bytes: [UInt8]) throws(Failure) {
+        guard bytes.count <= AppImage.manifestLimit else {
+            throw Failure("the image manifest is larger than \(AppImage.manifestLimit >> 20) MiB")
+        }
         guard let manifest = try? JSON(parsing: bytes), manifest["acKind"]?.text == "ImageManifest",
             let name = manifest["name"]?.text, AppImage.isName(name)
         else { throw Failure("the file has no valid image manifest") }

@@ -1,6 +1,7 @@
 import Base
 import Compat
 import Daemon
+import Fetch
 import Glibc
 
 /// Brings rkt's images into podman's store, and keeps the keys that may sign ACI files.
@@ -13,7 +14,7 @@ struct AppImages {
     /// Returns the image's name in podman's store.
     func fetch(_ image: String) throws(Failure) -> String {
         if image.hasPrefix("docker://") { return try pull(String(image.dropFirst(9))) }
-        if image.hasSuffix(".aci") {
+        if image.hasSuffix(".aci") || ["http://", "https://"].contains(where: image.hasPrefix) {
             return try withFolder { (folder) throws(Failure) in try load(image, in: folder) }
         }
         let local = AppImage.localName(of: image)
@@ -53,6 +54,9 @@ struct AppImages {
         let checks =
             ["--proto", allowsHTTP ? "=http,https" : "=https"]
             + (options.skips("tls") ? ["-k"] : [])
+        for (name, value) in ProxySettings.current.variables.map({ $0.halves(at: "=") }) {
+            ThisProcess.set(name, value)
+        }
         try Subprocess.output(of: ["curl", "-fsSL", "-o", path] + checks + ["--", source])
     }
 
@@ -62,8 +66,10 @@ struct AppImages {
     private func load(_ source: String, in folder: String) throws(Failure) -> String {
         let file = folder + "/image.aci"
         try copy(source, to: file)
+        // A small archive can hold a huge manifest, so only enough is read to tell that it is too large.
+        let script = #"tar -xOf "$0" --occurrence=1 --no-anchored manifest | head -c "$1""#
         let manifest = try Subprocess.output(of: [
-            "tar", "-xOf", file, "--occurrence=1", "--no-anchored", "manifest",
+            "sh", "-c", script, file, "\(2 * AppImage.manifestLimit)",
         ])
         let image = try AppImage(manifest: Array(manifest.utf8))
         if !options.skips("image") { try verify(file, from: source, image, in: folder) }

@@ -1,6 +1,8 @@
 import AttachedFiles
+import Base
 import Compat
 import Daemon
+import Fetch
 import UnitFiles
 
 /// martlet-container is `docker`, `rkt`, `etcdctl`, `fleetctl` or `docker-credential-martlet` when it
@@ -35,7 +37,9 @@ enum MartletContainer {
             }
         } catch {
             let prefix = name == "etcdctl" ? "Error:  " : "Error: "
-            if !error.message.isEmpty { ThisProcess.printError(prefix + error.message) }
+            if !error.message.isEmpty {
+                ThisProcess.printError(prefix + URLText.redacted(in: error.message))
+            }
             ProcessExit.now(error.exitCode)
         }
     }

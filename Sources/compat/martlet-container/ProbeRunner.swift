@@ -72,7 +72,7 @@ final class ProbeRunner {
         case .exec(let words): [ContainerPaths.runtime, "exec", container.id] + words
         case .tcp(let port): enter + ["bash", "-c", ": </dev/tcp/127.0.0.1/\(port)"]
         case .http(let url, let headers):
-            enter + ["curl", "-fsSgk", "-o", "/dev/null", "-A", "kube-probe/1.0"]
+            enter + ["curl", "-fsSgk", "--noproxy", "*", "-o", "/dev/null", "-A", "kube-probe/1.0"]
                 + headers.flatMap { ["-H", $0] } + [url]
         }
     }
