@@ -2,7 +2,7 @@ import CloudConfig
 import Testing
 
 @Suite struct PlanTests {
-    private let key = "ssh-ed25519 AAAAC3 one"
+    private let key = sampleKey + " one"
     private let keyFile = "/home/core/.ssh/authorized_keys"
 
     @Test func keysReplaceOnlyTheirOwnBlock() throws {
@@ -19,8 +19,8 @@ import Testing
         #expect(first.hasPrefix("ssh-rsa AAAA own\n") && first.contains("\n\(key)\n"))
         #expect(try file(key, over: first) == first)
         #expect(
-            try file("ssh-rsa AAAA two", over: first)
-                == first.replacing(key, with: "ssh-rsa AAAA two"))
+            try file(sampleKey + " two", over: first)
+                == first.replacing(key, with: sampleKey + " two"))
         #expect(try file("", over: first) == "ssh-rsa AAAA own\n")
     }
 

@@ -69,6 +69,22 @@ import Testing
             ("coreos: {units: [{name: a.service, enable: on, content: x}]}", "no [Install]"),
             ("coreos: {units: [{name: a.network, command: start}]}", "do not apply"),
             ("coreos: {units: [{name: a.timer}, {name: a.timer}]}", "merged"),
+            ("coreos: {units: [{name: a.service, drop-ins: [{content: a}]}]}", "without 'name'"),
+            ("mounts: [[sdb, /mnt/b, btrfs]]", "cannot mount the type 'btrfs'"),
+            (#"coreos: {units: [{name: a.mount, content: "[Mount]\nType=zfs"}]}"#, "cannot mount"),
+            (
+                "write_files: [{path: /etc/resolv.conf, content: nameserver 192.0.2.1}]",
+                "dns-upstream"
+            ),
+            ("write_files: [{path: /etc/systemd/resolved.conf.d/a.conf}]", "dns-upstream"),
+            ("write_files: [{path: /etc/docker/daemon.json}]", "'martlet.registries'"),
+            ("write_files: [{path: /etc/coreos/update.conf}]", "'coreos.update'"),
+            ("write_files: [{path: /etc/ssl/certs/a.pem}]", "'ca_certs.trusted'"),
+            ("write_files: [{path: /etc/environment, content: HTTP_PROXY=a}]", "'martlet.proxy'"),
+            (
+                #"write_files: [{path: /run/systemd/system/fleet.service.d/a.conf, content: "[Service]\nEnvironment=FLEET_METADATA=a=b"}]"#,
+                "'coreos.fleet'"
+            ),
         ])
     func warnings(body: String, words: String) {
         let reading = read(body)
@@ -102,11 +118,17 @@ import Testing
         #expect(reading.config == nil && reading.diagnostics.count == Limits.diagnostics + 1)
     }
 
+    @Test(arguments: [
+        "mounts: [['192.0.2.5:/a', /mnt/a, nfs], [sdb, /mnt/b, xfs], [sdc, /mnt/c]]",
+        "write_files: [{path: /etc/resolv.conf, content: nameserver 127.0.0.1}]",
+    ])
+    func whatTakesEffectHasNoWarning(body: String) { #expect(read(body).lines == []) }
+
     @Test func aliasesCannotMultiplyTheContent() {
         let item = "  - &a {path: /a, content: \(String(repeating: "x", count: 1 << 20))}\n"
         let reading = read("write_files:\n" + item + String(repeating: "  - *a\n", count: 40))
         #expect(
-            reading.config == nil && reading.lines.contains { $0.contains("larger than 32 MiB") })
+            reading.config == nil && reading.lines.contains { $0.contains("expanding aliases") })
     }
 
     @Test(arguments: ["0644", "'0644'", "644", "0o644", "\"00644\""])

@@ -8,6 +8,8 @@ func sample(_ path: String) throws -> [UInt8] {
     return Array(try Data(contentsOf: folder.appending(path: path)))
 }
 
+let sampleKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKeTe2S4yqWPA3IbtrrPXHjLI1/r4OcLG4TNmVQUYaCO"
+
 let addresses = Variables(
     addresses: [],
     environment: ["COREOS_PRIVATE_IPV4": "192.0.2.10", "COREOS_PUBLIC_IPV4": "192.0.2.20"])

@@ -69,9 +69,13 @@ import Testing
     }
 
     @Test func sshKeysAreReadWithBOMAndCRLFAndPrivateKeysAreRefused() throws {
-        let key = try write("\u{FEFF}# mine\r\nssh-ed25519 AAAAC3Nz a: \"b\"\r\n", as: "key.pub")
+        let whole =
+            "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKeTe2S4yqWPA3IbtrrPXHjLI1/r4OcLG4TNmVQUYaCO"
+        let cut = try write(String(whole.dropLast(20)), as: "cut.pub")
+        #expect(initialize(["--ssh-key", cut]) == 2 && stage.err.contains("cut off"))
+        let key = try write("\u{FEFF}# mine\r\n\(whole) a: \"b\"\r\n", as: "key.pub")
         #expect(initialize(["--ssh-key", key]) == 0)
-        #expect(try text(folder + "/worker.yaml").contains(#"  - "ssh-ed25519 AAAAC3Nz a: \"b\"""#))
+        #expect(try text(folder + "/worker.yaml").contains(#"  - "\#(whole) a: \"b\"""#))
         let secret = try write("-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n", as: "key")
         #expect(initialize(["--ssh-key", secret], in: "other") == 2)
     }

@@ -21,7 +21,7 @@ ntp: {{servers: [192.0.2.123]}}
 ca_certs: {{trusted: [{json.dumps(AUTHORITY)}]}}
 users:
   - {{name: deploy, groups: "ops, docker", passwd: $6$salt$s3cret, sudo: "ALL=(ALL) NOPASSWD:ALL"}}
-write_files: [{{path: /home/deploy/note, owner: "deploy:ops"}}]
+write_files: [{{path: /home/deploy/a/b/note, owner: "deploy:ops"}}, {{path: /srv/a/note, owner: deploy}}]
 mounts: [[tmpfs, /media/a-b, tmpfs, size=1m]]
 bootcmd: ["findmnt /media/a-b || echo boot >>/var/log/commands"]
 runcmd:
@@ -57,7 +57,8 @@ def test_the_keys_of_cloud_init_take_effect():
     await_boot()
     assert status()["messages"] == []
     assert output("cat", "/var/log/commands") == "boot\nit's run tmpfs"
-    assert output("stat", "-c", "%U:%G", "/home/deploy", "/home/deploy/note") == "deploy:deploy\ndeploy:ops"
+    paths = ("/home/deploy", "/home/deploy/a", "/home/deploy/a/b", "/home/deploy/a/b/note", "/srv/a")
+    assert output("stat", "-c", "%U:%G", *paths).split() == ["deploy:deploy", *["deploy:ops"] * 3, "root:root"]
     assert output("runuser", "-u", "deploy", "--", "sudo", "-n", "id", "-u") == "0"
     assert ":$6$salt$s3cret:" in output("getent", "shadow", "deploy")
     assert output("date", "+%Z") == "JST" and is_trusted()
@@ -76,6 +77,11 @@ def test_no_secret_is_readable_or_logged():
     found = node("n1", "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", *search, check=False)
     assert found.stdout == "/run/control\n", found
     assert "s3cret" not in output("journalctl", "--boot", "--output=verbose") + output("systemctl", "show", "*")
+
+
+def test_rkt_refuses_a_large_manifest():
+    output("sh", "-ec", "cd /var/tmp; truncate -s 20M manifest; tar -cSf large.aci manifest")
+    assert "larger than 1 MiB" in node("n1", "rkt", "fetch", "/var/tmp/large.aci", check=False).stderr
 
 
 @slow

@@ -1,3 +1,5 @@
+internal import Base
+
 /// An error, a warning or a note about one line of a cloud-config.
 package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
     package enum Kind: String, Sendable { case error, warning, note }
@@ -29,7 +31,8 @@ package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
 }
 
 /// A value as a diagnostic shows it.
-func quoted(_ text: String) -> String {
+func quoted(_ value: String) -> String {
+    let text = value.contains("://") ? URLText.redacted(value) : value
     let shown = text.unicodeScalars.prefix(Limits.quotedValue)
     return "'\(Substring(shown))\(shown.endIndex < text.endIndex ? "…" : "")'"
 }

@@ -55,15 +55,6 @@ package enum Names {
         (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
     }
 
-    /// A line of authorized_keys: options, if any, then the type, the key and a comment.
-    package static func isSSHKey(_ line: String) -> Bool {
-        let words = line.split(whereSeparator: \.isWhitespace)
-        return !line.contains(where: \.isNewline)
-            && zip(words, words.dropFirst()).contains { type, data in
-                ["ssh-", "ecdsa-", "sk-"].contains { type.hasPrefix($0) } && data.hasPrefix("AAAA")
-            }
-    }
-
     /// As useradd(8) accepts it for users and groups.
     static func isAccountName(_ text: String) -> Bool {
         (1...32).contains(text.utf8.count) && consists(text, ofAlphanumericsAnd: "-_.")

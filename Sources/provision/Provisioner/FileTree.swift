@@ -45,7 +45,7 @@ final class FileTree {
     }
 
     private func locate(
-        _ path: String, followsLast: Bool = false, createsParents: Bool = false
+        _ path: String, followsLast: Bool = false, creatingParentsOf entry: Plan.Entry? = nil
     ) throws(FileError) -> Location {
         var stack = [root]
         var rest = Array(Names.components(ofPath: path).reversed())
@@ -64,10 +64,14 @@ final class FileTree {
                 let target = try directory.target(name)
                 if target.utf8.first == UInt8(ascii: "/") { stack = [root] }
                 rest += Names.components(ofPath: target).reversed()
-            } else if rest.isEmpty || info == nil && !createsParents {
+            } else if rest.isEmpty || info == nil && entry == nil {
                 return Location(directory: directory, name: name, info: info)
             } else {
-                stack.append(try directory.subdirectory(name, creating: info == nil ? 0o755 : nil))
+                let parent = try directory.subdirectory(name, creating: info == nil ? 0o755 : nil)
+                if info == nil, setsOwners, let entry, rest.count <= entry.ownedParents {
+                    try parent.set(mode: 0o755, user: entry.owner.user, group: entry.owner.group)
+                }
+                stack.append(parent)
             }
         }
         let directory = stack[stack.count - 1]
@@ -223,7 +227,7 @@ final class FileTree {
     private func stage(_ entry: Plan.Entry) throws(FileError) -> Staged? {
         let isRemoval = [.noMask, .absent].contains(entry.content)
         let place = try locate(
-            entry.path, followsLast: entry.isDirectory, createsParents: !isRemoval)
+            entry.path, followsLast: entry.isDirectory, creatingParentsOf: isRemoval ? nil : entry)
         guard try !matches(entry, place) else { return nil }
         // The next run finds the leftover of a killed one under the same name.
         let temporary = FileTree.temporary + String(Hash64.of(Array(entry.path.utf8)), radix: 16)

@@ -5,7 +5,7 @@
 readonly core_tests='^(ClusterSimulation|Compose|House|MVCC|Network|Placement|Raft|Simulation|Store|Templates|UpdateSimulation|WAL)Tests\.'
 
 # The tests that take more than 15 seconds and guard code that rarely changes. Only the soak runs them.
-readonly slow_tests='/(mistakesAreFound|completionsAreMadeForBashAndZsh|everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem|aliasesCannotMultiplyTheContent|machinesAreReplacedOlderProgramsRefusedBackupsRestored)\('
+readonly slow_tests='/(mistakesAreFound|completionsAreMadeForBashAndZsh|everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem|machinesAreReplacedOlderProgramsRefusedBackupsRestored)\('
 
 # These two tests only run as the child process of another test, which starts them itself.
 readonly child_tests='^DiskTests\.(KillTests|PowerCutTests)/child\('

@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import CloudConfig
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
@@ -102,12 +103,10 @@ package struct ClusterInitVerb: Verb {
         let lines = try Descriptor.readText(path: path).split(separator: 0x0A)
             .map { String(decoding: $0.drop { $0 == 0x20 || $0 == 0x09 }, as: UTF8.self) }
             .filter { !$0.isEmpty && !$0.hasPrefix("#") }
-        // The key itself is a word in Base64 that begins with the length of the key type's name.
-        let isKey = { (line: String) in
-            line.split(whereSeparator: \.isWhitespace).dropFirst().contains { $0.hasPrefix("AAAA") }
-        }
-        guard !lines.isEmpty, lines.allSatisfy(isKey) else {
-            throw .usage("'\(path)' is not a file of public SSH keys, such as id_ed25519.pub")
+        guard !lines.isEmpty, lines.allSatisfy(Names.isSSHKey) else {
+            throw .usage(
+                "'\(path)' is not a file of public SSH keys, such as id_ed25519.pub, or a key in it is cut off"
+            )
         }
         return lines
     }

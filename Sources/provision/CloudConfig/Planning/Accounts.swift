@@ -80,6 +80,14 @@ package struct Accounts: Equatable, Sendable {
         return group.flatMap { $0 == .max ? nil : Owner(user: user, group: $0) }
     }
 
+    /// The number of directories between a file and the nearest home above it; 0 if there is none.
+    func depthInHome(of path: String) -> Int {
+        let parents = Names.components(ofPath: path).dropLast()
+        let homes = users.values.map { Names.components(ofPath: $0.home) }
+        return homes.filter { !$0.isEmpty && parents.starts(with: $0) }
+            .map { parents.count - $0.count }.min() ?? 0
+    }
+
     /// Nil for an unknown user, and for one whose home is the root directory.
     package func home(of user: String) -> String? {
         let components = Names.components(ofPath: users[user]?.home ?? "")

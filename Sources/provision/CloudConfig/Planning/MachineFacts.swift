@@ -52,6 +52,7 @@ package enum Paths {
     package static let hostName = "/etc/hostname"
     package static let hosts = "/etc/hosts"
     package static let environment = "/etc/environment"
+    package static let proxy = "/etc/martlet/proxy.env"
     package static let timeZones = "/usr/share/zoneinfo"
     package static let trustedCertificates = "/usr/local/share/ca-certificates"
     package static let rootHome = "/root"

@@ -1,5 +1,5 @@
 /// Lines between two markers in a file that has other authors too.
-struct ManagedBlock {
+struct ManagedBlock: Equatable {
     static let keys = ManagedBlock(name: "keys from the cloud-config")
     static let importedKeys = ManagedBlock(name: "imported keys")
     static let platformKeys = ManagedBlock(name: "keys from the platform")

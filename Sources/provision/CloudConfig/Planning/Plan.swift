@@ -23,6 +23,8 @@ package struct Plan: Equatable, Sendable {
         package var daemon: String?
         /// It has other authors too, or the machine depends on it: no later cloud-config removes it.
         package var isPermanent = false
+        /// How many of the directories above it get its owner, if they have to be created.
+        package var ownedParents = 0
 
         package init(
             path: String, content: Content, owner: Accounts.Owner = .root, unit: String? = nil,
@@ -125,6 +127,7 @@ package struct Plan: Equatable, Sendable {
                 path: file.path, content: .file(file.content, mode: file.mode), owner: owner,
                 line: file.line)
             entry.daemon = file.daemon
+            if owner != .root { entry.ownedParents = machine.accounts.depthInHome(of: file.path) }
             if file.appends {
                 let base = written[file.path] ?? machine.files[file.path]?.permanent
                 entry = base?.appending(file.content) ?? entry.permanent

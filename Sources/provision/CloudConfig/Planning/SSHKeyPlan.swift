@@ -13,7 +13,8 @@ package struct SSHKeyPlan {
         ([defaultUser] + config.users.map(\.name) + machine.formerUsers).withoutRepeats
     }
 
-    /// With `onlyAdding`, no key is removed: that is for a cloud-config that has an error.
+    /// With `onlyAdding`, no key is removed, unless the platform has replaced it. That is for a
+    /// cloud-config that is not applied.
     package init(_ config: CloudConfig, for machine: MachineFacts, onlyAdding: Bool = false) {
         for name in SSHKeyPlan.users(of: config, machine) {
             let user = config.users.first { $0.name == name }
@@ -28,7 +29,8 @@ package struct SSHKeyPlan {
             let present = machine.files[home + SSHKeyPlan.file]?.bytes ?? []
             let blocks = SSHKeyPlan.blocks(of: name, user, config, machine)
             let content = blocks.reduce(present) { file, block in
-                let kept = onlyAdding ? block.0.content(in: file) : []
+                let isReplaced = block.0 == .platformKeys && !block.1.isEmpty
+                let kept = onlyAdding && !isReplaced ? block.0.content(in: file) : []
                 let known = Set(kept)
                 return block.0.setting(kept + block.1.filter { !known.contains($0) }, in: file)
             }

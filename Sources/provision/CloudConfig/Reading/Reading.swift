@@ -66,9 +66,11 @@ extension Reader {
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
+        if let value = martlet["proxy"] { readProxy(value) }
         readNetwork(martlet, flannel: coreos["flannel"], into: &config)
         readRegistries(martlet["registries"], units: config.units)
         readCommands(top, scripts: data.scripts, units: config.units)
+        warnAboutIneffective(files: config.files, units: config.units + generatedUnits)
         addGenerated(to: &config)
         return config
     }
@@ -112,8 +114,11 @@ extension Reader {
         return false
     }
 
-    mutating func sshKeys(_ value: YAML) -> [String] {
-        (value.items ?? [value]).filter { !$0.isNothing }.compactMap { sshKey($0) }
+    /// Nil if it lists only invalid keys, which must not remove those that work.
+    mutating func sshKeys(_ value: YAML) -> [String]? {
+        let items = (value.items ?? [value]).filter { !$0.isNothing }
+        let keys = items.compactMap { sshKey($0) }
+        return keys.isEmpty && !items.isEmpty ? nil : keys
     }
 
     private mutating func sshKey(_ value: YAML) -> String? {
@@ -122,7 +127,7 @@ extension Reader {
         guard Names.isSSHKey(key) else {
             warning(
                 value.line,
-                "not an SSH public key, so it is ignored; expected one line such as "
+                "not an SSH public key, so it is ignored; expected one whole line such as "
                     + "'ssh-ed25519 AAAA... comment'")
             return nil
         }

@@ -82,11 +82,15 @@ extension Reader {
         let network = ["Wants=network-online.target", "After=network-online.target"]
         // Otherwise it would follow local-fs.target, and so the mounts that it must precede.
         let early = ["DefaultDependencies=no"]
+        let variables =
+            [Paths.environment] + generatedFiles.map(\.path).filter { $0 == Paths.proxy }
+        let environment =
+            ["Environment=HOME=\(Paths.rootHome)"] + variables.map { "EnvironmentFile=-\($0)" }
         let lines =
             ["[Unit]", "Description=Commands of the cloud-config (\(name))"]
             + (script.runsAtEveryBoot ? early : network) + order
             + ["", "[Service]", "Type=oneshot", "RemainAfterExit=yes", "KillMode=process"]
-            + ["Environment=HOME=\(Paths.rootHome)", "EnvironmentFile=-\(Paths.environment)"]
+            + environment
             + ["ExecStart=\(path)"] + (script.runsAtEveryBoot ? [] : once)
         generatedUnits.append(
             CloudConfig.Unit(

@@ -40,7 +40,7 @@ struct DaemonSettings {
     }
 }
 
-/// Reads `martlet.scheduler`, `martlet.discovery`, `martlet.update` and `martlet.proxy`.
+/// Reads `martlet.scheduler`, `martlet.discovery` and `martlet.update`.
 extension Reader {
     /// Replaces what an earlier section has set under this key.
     mutating func set(_ key: String, of daemon: ConfiguredDaemon, to values: [String], line: Int) {
@@ -59,7 +59,6 @@ extension Reader {
     }
 
     mutating func readDaemons(_ martlet: [String: YAML]) {
-        if let value = martlet["proxy"] { readProxy(value) }
         for daemon in ConfiguredDaemon.allCases {
             let keys = daemon.keys + (daemon == .scheduler ? ["labels"] : [])
             let values = section(martlet[daemon.rawValue], "martlet.\(daemon)", keys: keys)
@@ -92,35 +91,9 @@ extension Reader {
         let isSwitch = key.hasPrefix("no-") || ["rebalance", "kernel-routes"].contains(key)
         return items.compactMap { item in
             guard !isSwitch else { return flag(item, key).map { ($0 ? "yes" : "no", item.line) } }
-            return oneLine(item, key).map { ($0, item.line) }
+            return (key == "proxy" ? proxyURL(item, key) : oneLine(item, key)).map {
+                ($0, item.line)
+            }
         }
-    }
-
-    /// For martlet-update, and for podman's pulls. The URLs may hold a password.
-    private mutating func readProxy(_ value: YAML) {
-        let values = section(value, "martlet.proxy", keys: ["http", "https", "no_proxy"])
-        var variables: [String] = []
-        for key in ["http", "https"] {
-            guard let item = values[key], let url = oneLine(item, key) else { continue }
-            if !Reader.isWebURL(url) { error(item.line, "'\(key)' must be an http or https URL") }
-            variables.append("\(key)_proxy=\(url)")
-        }
-        let exceptions =
-            texts(values["no_proxy"], "no_proxy") + ["localhost", "127.0.0.1", ".martlet"]
-        variables.append("no_proxy=" + exceptions.joined(separator: ",").filter { $0 != " " })
-        guard
-            variables.allSatisfy({ $0.utf8.allSatisfy { $0 > 0x20 && !"\"'\\".utf8.contains($0) } })
-        else {
-            return error(value.line, "'martlet.proxy' cannot have quotes or backslashes; use %XX")
-        }
-        let mode: UInt32 = variables.contains { $0.contains("@") } ? 0o600 : 0o644
-        generate(
-            "/etc/martlet/proxy.env", variables, mode: mode, line: value.line,
-            daemon: ConfiguredDaemon.update.unit)
-        let list = variables.map { "\"\($0)\"" }.joined(separator: ", ")
-        generate(
-            "/etc/containers/containers.conf.d/50-proxy.conf",
-            ["[containers]", "http_proxy = false", "[engine]", "env = [\(list)]"], mode: mode,
-            line: value.line)
     }
 }

@@ -191,7 +191,7 @@ extension Reader {
             set("strategy", of: .update, to: [strategy], line: update.line)
         }
         if let server = update["server"], Reader.isWebURL(server) {
-            if !server.contains("@") { lines.append("SERVER=\(server)") }
+            if URLText.redacted(server) == server { lines.append("SERVER=\(server)") }
             set("server", of: .update, to: [server], line: update.line)
         } else if update["server"] != nil {
             warning(update.line(of: "server"), "'server' is ignored: it is no http or https URL")

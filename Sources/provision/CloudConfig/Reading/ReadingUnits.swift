@@ -51,9 +51,11 @@ extension Reader {
     private mutating func dropIn(_ item: YAML) -> CloudConfig.DropIn? {
         let values = section(item, "drop-ins", keys: ["name", "content"])
         guard item.isMapping else { return nil }
-        let name = requiredText("name", of: values, in: "drop-ins", line: item.line)
+        let name = text(values["name"], "name")
         let content = text(values["content"], "content")
-        if values["content"] == nil { warning(item.line, "a drop-in without 'content' is ignored") }
+        if let missing = ["name", "content"].first(where: { values[$0] == nil }) {
+            warning(item.line, "a drop-in without '\(missing)' is ignored")
+        }
         guard let name, let content else { return nil }
         guard Names.isFileName(name) else {
             error(item.line, "invalid drop-in name \(quoted(name)); use a name such as '10-a.conf'")

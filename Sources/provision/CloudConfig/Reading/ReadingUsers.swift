@@ -48,7 +48,7 @@ extension Reader {
             .flatMap { $0.split { $0 == "," || $0 == " " } }
             .compactMap { accountName(String($0), line: values["groups"]?.line ?? 0) }
         user.passwordHash = passwordHash(values)
-        user.sshKeys = values["ssh_authorized_keys"].map { sshKeys($0) }
+        user.sshKeys = values["ssh_authorized_keys"].flatMap { sshKeys($0) }
         user.keyURLs = keyURLs(values, line: item.line)
         readSudo(values["sudo"], of: name)
         return user
