@@ -273,7 +273,7 @@ def test_a_mime_message_as_python_writes_it(processes):
 
 def test_an_unknown_address_is_an_error_with_line_and_column(processes):
     tree = Tree(processes, addresses={})
-    result = tree.apply("#cloud-config\nwrite_files:\n- path: /a\n  content: |\n    ok\n    é $private_ipv4\n", code=1)
+    result = tree.apply("#cloud-config\nwrite_files:\n- path: /a\n  content: |\n    ok\n    é $private_ipv4\n", code=4)
     assert has(result, "error", 6, "column 7", "$private_ipv4") and "a" not in tree
     assert "is empty" in tree.run("apply", "-", code=4)
 

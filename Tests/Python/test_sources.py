@@ -43,7 +43,7 @@ def test_a_platform_without_a_public_address_does_not_lend_the_private_one(proce
     routes = ec2(DATA)
     del routes["/latest/meta-data/public-ipv4"]
     with serving(routes) as (url, _):
-        shown = blank(processes).run("apply", "--source", "ec2", "--metadata-url", url, code=1)
+        shown = blank(processes).run("apply", "--source", "ec2", "--metadata-url", url, code=4)
     assert "no address is known for '$public_ipv4'" in shown
 
 

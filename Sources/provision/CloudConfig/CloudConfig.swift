@@ -3,7 +3,8 @@
 /// The stages are `UserData` (bytes to YAML and scripts), `Reading` (those to a `CloudConfig` and
 /// diagnostics), and `Plan` (a `CloudConfig` and `MachineFacts` to files, a host name and unit
 /// requests). Most keys, such as `runcmd` or `coreos.fleet`, are read as further files and units.
-/// `Inventory` decides what a later cloud-config removes. `Provisioner` performs the plan.
+/// `Inventory` decides what a later cloud-config removes. `BootSequence`, `ProvisionRun` and
+/// `ConfigTrial` decide the steps of a boot, a run and a trial. `Provisioner` performs them.
 ///
 /// Invariants:
 /// - A text with an error yields no `CloudConfig`. All diagnostics are reported together.

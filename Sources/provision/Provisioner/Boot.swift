@@ -4,7 +4,7 @@ internal import Daemon
 internal import DataSources
 internal import EventLoop
 
-/// Provisioning at boot.
+/// Provisioning at boot: performs the steps of `BootSequence`.
 extension Provisioner {
     package enum BootEvent: Sendable {
         /// The boot is held up, for this reason.
@@ -13,8 +13,11 @@ extension Provisioner {
         case ready(Outcome)
     }
 
-    /// Exists once the boot unit has run.
-    static let bootMarker = Records.runtimeDirectory + "/booted"
+    /// What one step of a boot leaves for a later one.
+    private struct Progress {
+        var source = SourceData(name: "none", text: nil)
+        var requests: UnitRequests?
+    }
 
     /// Applies a new or changed boot source; otherwise, or if that fails, restores the stored
     /// cloud-config. Returns the name of the source with the outcome.
@@ -23,55 +26,107 @@ extension Provisioner {
         do throws(Diagnostic) {
             try checkPrivileges()
             let lock = try lock()
-            try tree.write(
-                Plan.Entry(path: Provisioner.bootMarker, content: .file([], mode: 0o600)))
+            let attempt = try beginAttempt()
             try finishReset()
             try loadState()
             try adoptStoredText()
-            var requests = try revert(
-                because: "the machine rebooted before it was confirmed", mode: .firstBoot)
-            if requests == nil { requests = applyBootSource(notify) }
-            if requests == nil { requests = try applyStored(notify) }
-            if requests == nil { try failBoot() }
+            let requests = try follow(BootSequence(attempt, bootFacts), notify)
             lock.release()
-            if let requests {
-                notify(.ready(outcome))
-                try finish(requests, timeout: Limits.bootJobs)
-            }
+            if requests != nil || !outcome.hasFailed { notify(.ready(outcome)) }
+            if let requests { try finish(requests, timeout: Limits.bootJobs) }
         } catch {
-            outcome.diagnostics.append(error)
+            outcome.noteFault(error)
             try? holdBackDaemons()
         }
+        if outcome.isRetryable { outcome.isRetryable = (try? records.set(.retry)) != nil }
         return (state.source, outcome)
     }
 
-    /// Nil when there is nothing new, or when it failed.
-    private func applyBootSource(_ notify: @escaping (BootEvent) -> Void) -> UnitRequests? {
-        do throws(Diagnostic) {
-            guard let source = try findSource(notify) else { return nil }
-            try adopt(source.metadata)
-            guard let text = source.text else { return nil }
-            if try records.text(.boot) != text {
-                (state.source, state.isBootPending) = (source.name, true)
-                try saveState(.applying)
-                try records.save(text, as: .boot)
-            }
-            guard state.isBootPending || !tree.exists(Records.Copy.applied.path) else { return nil }
-            state.source = source.name
-            return attempt(text, source: source.name, mode: .firstBoot, notify)
-        } catch {
-            outcome.diagnostics.append(error)
-            return nil
-        }
+    private func beginAttempt() throws(Diagnostic) -> BootSequence.Attempt {
+        let attempt: BootSequence.Attempt =
+            !records.has(.retry) ? .first : records.has(.appliedByHand) ? .superseded : .retry
+        try records.set(.booted)
+        try records.clear(.retry)
+        try records.clear(.appliedByHand)
+        return attempt
     }
 
-    /// A source that does not answer delays a provisioned machine only briefly, and does not fail its boot.
-    private func findSource(_ notify: @escaping (BootEvent) -> Void) throws(Diagnostic)
+    private var isProvisioned: Bool { tree.exists(Records.Copy.applied.path) }
+
+    private var bootFacts: BootSequence.Facts {
+        var facts = BootSequence.Facts()
+        (facts.isProvisioned, facts.isOnlyWritten) = (isProvisioned, state.result == .written)
+        (facts.isSourcePending, facts.hasTrial) = (state.isBootPending, history.fallback != nil)
+        return facts
+    }
+
+    /// Returns the unit jobs of the cloud-config that is in force; nil if none was applied.
+    private func follow(_ start: BootSequence, _ notify: @escaping (BootEvent) -> Void)
+        throws(Diagnostic) -> UnitRequests?
+    {
+        var (sequence, progress) = (start, Progress())
+        while true {
+            do throws(Diagnostic) {
+                guard let event = try perform(sequence.step, &progress, notify) else { break }
+                sequence.advance(after: event, bootFacts)
+            } catch {
+                outcome.note([error])
+                sequence.advance(after: .failed, bootFacts)
+            }
+        }
+        if case .fail(let isRetried) = sequence.step { try failBoot(isRetried: isRetried) }
+        return progress.requests
+    }
+
+    /// Nil for a step that ends the sequence.
+    private func perform(
+        _ step: BootSequence.Step, _ progress: inout Progress,
+        _ notify: @escaping (BootEvent) -> Void
+    ) throws(Diagnostic) -> BootSequence.Event? {
+        switch step {
+        case .startUnits, .fail, .skip: return nil
+        case .findSource(let isPatient):
+            guard let source = try findSource(isPatient: isPatient, notify) else { return .done }
+            progress.source = source
+            return try examine(source)
+        case .revertTrial:
+            progress.requests = try revert(
+                because: "the machine rebooted before it was confirmed", mode: .firstBoot)
+        case .applySource(let isNew):
+            let (text, name) = (progress.source.text ?? [], progress.source.name)
+            state.source = name
+            if isNew { try recordPending(text) }
+            progress.requests = try apply(text, from: name, .firstBoot, notify)
+        case .applyStored(let mode):
+            let text = try records.text(.applied) ?? []
+            progress.requests = try apply(
+                text, from: state.appliedSource ?? "unknown", mode, notify)
+        case .applyEmpty:
+            progress.requests = try apply(Provisioner.emptyText, from: "none", .firstBoot, notify)
+        }
+        return progress.requests == nil ? .refused : .done
+    }
+
+    private func examine(_ source: SourceData) throws(Diagnostic) -> BootSequence.Event {
+        addKeys(of: source.metadata)
+        try adopt(source.metadata)
+        guard let text = source.text else { return .done }
+        return .foundUserData(isNew: try records.text(.boot) != text)
+    }
+
+    private func recordPending(_ text: [UInt8]) throws(Diagnostic) {
+        state.isBootPending = true
+        try saveState(.applying)
+        try records.save(text, as: .boot)
+    }
+
+    /// A source that does not answer does not fail the boot of a provisioned machine.
+    private func findSource(isPatient: Bool, _ notify: @escaping (BootEvent) -> Void)
+        throws(Diagnostic)
         -> SourceData?
     {
-        let isProvisioned = tree.exists(Records.Copy.applied.path)
         var sources = try DataSources(
-            root: nil, patience: isProvisioned ? Limits.laterFetch : Limits.firstFetch, on: loop)
+            root: nil, patience: isPatient ? Limits.firstFetch : Limits.laterFetch, on: loop)
         sources.report = { [self] in
             if $0.kind == .note {
                 notify(.waiting($0.message))
@@ -89,33 +144,26 @@ extension Provisioner {
         }
     }
 
-    /// A machine that never had a cloud-config gets an empty one, unless its source failed.
-    private func applyStored(_ notify: (BootEvent) -> Void) throws(Diagnostic) -> UnitRequests? {
-        guard let text = try records.text(.applied) else {
-            guard !outcome.hasFailed else { return nil }
-            return attempt(Provisioner.emptyText, source: "none", mode: .firstBoot, notify)
-        }
-        let mode: Mode = state.result == .written ? .firstBoot : .laterBoot
-        return attempt(text, source: state.appliedSource ?? "unknown", mode: mode, notify)
-    }
-
-    private func attempt(
-        _ text: [UInt8], source: String, mode: Mode, _ notify: (BootEvent) -> Void
-    ) -> UnitRequests? {
-        do throws(Diagnostic) {
-            guard let reading = validate(text) else {
-                try addKeys(of: text)
-                return nil
-            }
-            try awaitNetwork(reading, text: text, mode: mode, notify)
-            return try converge(text, reading, source: source, mode: mode)
-        } catch {
-            outcome.diagnostics.append(error)
+    /// Nil if the cloud-config is refused.
+    private func apply(
+        _ text: [UInt8], from source: String, _ mode: Mode, _ notify: (BootEvent) -> Void
+    ) throws(Diagnostic) -> UnitRequests? {
+        guard let reading = validate(text) else {
+            try addKeys(of: text)
             return nil
         }
+        do throws(Diagnostic) {
+            try awaitNetwork(reading, text: text, mode: mode, notify)
+        } catch {
+            // A retry would hold the lock for minutes, against the apply that repairs the network.
+            outcome.note([error])
+            return nil
+        }
+        return try converge(text, reading, source: source, mode: mode)
     }
 
-    private func failBoot() throws(Diagnostic) {
+    private func failBoot(isRetried: Bool) throws(Diagnostic) {
+        outcome.isRetryable = isRetried
         if state.appliedSource == nil { state.isBootPending = true }
         try holdBackDaemons()
         try saveState(.failed)
@@ -124,7 +172,7 @@ extension Provisioner {
     /// A machine that was never provisioned must not found a cluster of its own, even if
     /// martlet.target is enabled.
     private func holdBackDaemons() throws(Diagnostic) {
-        guard !tree.exists(Records.Copy.applied.path), try stores().isEmpty else { return }
+        guard !isProvisioned, try stores().isEmpty else { return }
         try systemctl.stopDaemons(hostName: try facts().hostName)
     }
 }

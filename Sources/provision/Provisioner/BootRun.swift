@@ -7,8 +7,11 @@ internal import Glibc
 /// `martlet-provision boot`: runs `Provisioner.boot` and reports to systemd, the journal and the
 /// console.
 package enum BootRun {
-    /// Whether it succeeded.
-    package static func perform() -> Bool {
+    /// After this one, systemd starts the boot unit again. It is EX_TEMPFAIL of sysexits.h.
+    private static let retryCode: Int32 = 75
+
+    /// Returns the exit code.
+    package static func perform() -> Int32 {
         let log = Log(program: "martlet-provision")
         let notify = Notify()
         let provisioner: Provisioner
@@ -16,7 +19,7 @@ package enum BootRun {
             provisioner = try Provisioner(root: nil, on: Loop())
         } catch {
             log.error(error.message)
-            return false
+            return 1
         }
         // Unit jobs can take long, so what precedes them is reported at once.
         var reported = Provisioner.Outcome()
@@ -36,7 +39,7 @@ package enum BootRun {
         let summary = summary(outcome, source: source)
         if outcome.hasFailed { log.error(summary) } else { log.info(summary) }
         notify.status(summary)
-        return !outcome.hasFailed
+        return outcome.isRetryable ? retryCode : outcome.hasFailed ? 1 : 0
     }
 
     private static func report(
@@ -60,6 +63,7 @@ package enum BootRun {
             return origin.map { "applied the cloud-config (\($0))" } ?? "no cloud-config"
         }
         return "provisioning failed\(origin.map { " (\($0))" } ?? ""): \(error)"
+            + (outcome.isRetryable ? "; retrying" : "")
     }
 
     /// Never blocks: a serial console may have nobody at its other end.

@@ -2,86 +2,39 @@ internal import CloudConfig
 internal import Daemon
 internal import Glibc
 
-/// What one run is going to do.
-struct Change {
-    var config: CloudConfig
-    var machine: MachineFacts
-    var plan: Plan
-    var accounts: [AccountChange] = []
-    /// The entries of the plan that differ from the disk.
-    var writes: [Plan.Entry] = []
-    /// They undo what an earlier cloud-config wrote.
-    var removals: [Plan.Entry] = []
-    var unitsToEnable: [CloudConfig.Unit] = []
-    var unitsToDisable: [String] = []
-    /// The host name, if the kernel has another one.
-    var newName: String?
-    var variables: [String: String]
-    var runsDaemons: Bool
-    /// Only what a reboot undoes is written.
-    var isRestoring = false
-    var diagnostics: [Diagnostic] = []
-
-    var hasErrors: Bool { diagnostics.contains { $0.kind == .error } }
-    var joinsCluster: Bool { config.cluster != nil || config.etcdCluster != nil }
-    var changedUnits: Set<String> { Set((writes + removals).compactMap(\.unit)) }
-
-    /// The units whose files are deleted. A template stands for its instances.
-    var unitsToStop: [String] {
-        removals.filter { $0.content == .absent && !$0.isNetworkFile }.compactMap { entry in
-            entry.unit.flatMap {
-                entry.path.hasSuffix("/system/" + $0) ? $0.replacing("@.", with: "@*.") : nil
-            }
-        }
-    }
-
-    /// Daemons that run under the old name, or outside the new cluster, must stop first.
-    var stopsDaemons: Bool {
-        newName.map { Names.short($0) != Names.short(machine.hostName) } == true
-            || joinsCluster && machine.clusterRole == nil && !machine.isInEtcdCluster
-    }
-}
-
 /// Compares a cloud-config with the machine. Nothing here writes.
 extension Provisioner {
-    enum Mode {
-        /// `martlet provision apply`
-        case manual
-        /// A boot with a cloud-config that this machine has not applied yet.
-        case firstBoot
-        /// A boot with the stored cloud-config: only what a reboot undoes is restored.
-        case laterBoot
+    typealias Mode = ProvisionRun.Mode
+
+    func run(_ mode: Mode) -> ProvisionRun {
+        var run = ProvisionRun(mode, state, inventory)
+        (run.isLive, run.isRecovering) = (isLive, isRecovering)
+        return run
     }
 
     /// Nil when an address is missing, which `outcome` then says. `validated` is `Validation.read(text)`.
-    func prepare(_ text: [UInt8], _ validated: Reading, _ mode: Mode) throws(Diagnostic) -> Change?
+    func prepare(_ text: [UInt8], _ validated: Reading, _ mode: Mode) throws(Diagnostic)
+        -> PlannedChange?
     {
-        let values = variableValues(validated.usedVariables, mode: mode)
+        let values = run(mode).values(of: validated.usedVariables, in: variables)
         let reading =
             validated.usedVariables.isEmpty
             ? validated
             : Validation.read(text, variables: Variables(addresses: [], environment: values))
         guard let config = reading.config else {
             outcome.diagnostics += reading.diagnostics
+            outcome.isInvalid = true
             return nil
         }
-        let isRestoring = mode == .laterBoot && values == state.variables && !inventory.isIncomplete
         var machine = try facts()
         let accounts = machine.accounts
         if accounts.isKnown { machine.accounts = accounts.adding(config.users) }
         machine = try addingFiles(of: config, to: machine)
-        let runsDaemons = isLive && runsDaemons(config, mode)
-        let plan = Plan(
-            config, for: machine,
-            naming: mode == .laterBoot ? .verify : runsDaemons ? .ensure : .leave)
-        var change = Change(
-            config: config, machine: machine, plan: plan,
-            newName: isLive && plan.hostName != machine.hostName ? plan.hostName : nil,
-            variables: values,
-            runsDaemons: runsDaemons, isRestoring: isRestoring)
+        var change = run(mode).change(to: config, on: machine, values: values)
+        let plan = change.plan
         change.diagnostics =
             reading.diagnostics + plan.diagnostics + notes(config, plan, accounts, mode)
-        if !isRestoring, accounts.isKnown {
+        if !change.isRestoring, accounts.isKnown {
             change.accounts = AccountChange.needed(
                 for: config.users, accounts, createsHomes: isLive)
             change.accounts += inventory.grants?.withdrawals(keeping: config.users, accounts) ?? []
@@ -91,27 +44,6 @@ extension Provisioner {
         compareEnabledUnits(&change)
         if !isLive { change.diagnostics += linksOutOfTree(change) }
         return change
-    }
-
-    /// A later boot that finds no address keeps the previous one.
-    private func variableValues(_ names: [Variables.Name], mode: Mode) -> [String: String] {
-        let present = variables.values
-        var values: [String: String] = [:]
-        for name in names {
-            let previous = mode == .laterBoot ? state.variables[name.environment] : nil
-            values[name.environment] = present[name] ?? previous
-        }
-        return values
-    }
-
-    /// By hand, the daemons are started only for a cluster or to make up for a failed boot.
-    private func runsDaemons(_ config: CloudConfig, _ mode: Mode) -> Bool {
-        let isDeclined = config.units.contains {
-            $0.name == Systemctl.target && ($0.isMasked == true || $0.command == .stop)
-        }
-        let hasBootFailed = state.isBootPending && state.appliedSource == nil
-        let wantsDaemons = config.cluster != nil || config.usesLegacyDaemons
-        return !isDeclined && (mode != .manual || wantsDaemons || hasBootFailed)
     }
 
     /// Warnings about what this machine or tree cannot provide.
@@ -129,7 +61,7 @@ extension Provisioner {
         let needsBoot =
             plan.entries.contains(where: \.isVolatile)
             || config.units.contains { $0.command == .start && !$0.isEnabled }
-        if isLive, mode == .manual, needsBoot, !tree.exists(Provisioner.bootMarker),
+        if isLive, mode == .manual, needsBoot, !records.has(.booted),
             systemctl.enablement(Systemctl.bootService) != "enabled"
         {
             notes.append(
@@ -139,7 +71,7 @@ extension Provisioner {
         return notes.map { Diagnostic(.warning, $0) }
     }
 
-    private func compareFiles(_ change: inout Change) throws(Diagnostic) {
+    private func compareFiles(_ change: inout PlannedChange) throws(Diagnostic) {
         for entry in change.plan.entries where !change.isRestoring || entry.isRefreshed {
             do throws(Diagnostic) {
                 if try tree.differs(entry) { change.writes.append(entry) }
@@ -162,18 +94,12 @@ extension Provisioner {
         }
     }
 
-    private func compareEnabledUnits(_ change: inout Change) {
-        let wanted = change.config.units.filter(\.isEnabled)
+    private func compareEnabledUnits(_ change: inout PlannedChange) {
         let linked =
-            wanted.isEmpty ? [:] : [false: linkedUnits(in: "/etc"), true: linkedUnits(in: "/run")]
-        let changed = change.changedUnits
-        change.unitsToEnable = wanted.filter { unit in
-            (unit.isRuntime || !change.isRestoring)
-                && (changed.contains(unit.name)
-                    || linked[unit.isRuntime]?.contains(unit.name) != true)
-        }
-        change.unitsToDisable = inventory.enabledUnits.keys.sorted().filter { name in
-            !change.isRestoring && !wanted.contains { $0.name == name }
+            change.config.units.contains(where: \.isEnabled)
+            ? [false: linkedUnits(in: "/etc"), true: linkedUnits(in: "/run")] : [:]
+        change.compareEnabledUnits(with: inventory) {
+            linked[$0.isRuntime]?.contains($0.name) == true
         }
     }
 
@@ -190,7 +116,7 @@ extension Provisioner {
     }
 
     /// `systemctl --root` and the shadow tools open plain paths, so they would follow these.
-    private func linksOutOfTree(_ change: Change) -> [Diagnostic] {
+    private func linksOutOfTree(_ change: PlannedChange) -> [Diagnostic] {
         var paths: [String] = []
         if !change.unitsToEnable.isEmpty || !change.unitsToDisable.isEmpty {
             paths += ["/etc", "/run"].flatMap {

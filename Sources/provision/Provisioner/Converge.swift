@@ -15,47 +15,73 @@ extension Provisioner {
             $0 != history.current || inventory.isIncomplete
                 ? history.networkSettings[$0] ?? [] : nil
         }
-        guard let change = try begin(text, validated, source: source, mode: mode) else {
+        var run = run(mode)
+        (run.isNewText, run.isRollback) = (try records.text(.applied) != text, generation != nil)
+        guard var change = try begin(text, validated, source: source, mode: mode) else {
+            if run.importsKeys { fetchKeys(of: validated.draft.users) }
+            if mode != .laterBoot { try addKeys(of: text) }
             return nil
         }
-        let isNewText = try records.text(.applied) != text
-        if isNewText || generation != nil { try recordLastingSettings() }
-        try record(change)
-        let wasActive = try stopDaemons(for: change)
-        try retireUnits(of: change)
-        try write(change.writes)
-        for entry in change.removals {
-            try tree.write(entry)
-            outcome.changes.append(entry.removalSummary)
+        for step in run.steps(for: change) {
+            try attempt(isOptional: change.isRestoring) { () throws(Diagnostic) in
+                try perform(step, of: run, &change, (text, source, generation))
+            }
         }
-        if let name = change.newName { try setHostName(name) }
-        try enableUnits(of: change)
-        state.variables = change.variables
-        if mode != .laterBoot { try saveGeneration(text, source: source, as: generation) }
-        try followUp(change, mode, wasActive: wasActive)
         if mode != .laterBoot { state.isBootPending = false }
+        return try unitRequests(after: change)
+    }
+
+    private func perform(
+        _ step: ProvisionRun.Step, of run: ProvisionRun, _ change: inout PlannedChange,
+        _ generation: (text: [UInt8], source: String, number: Int?)
+    ) throws(Diagnostic) {
+        switch step {
+        case .recordLastingSettings: try recordLastingSettings()
+        case .recordChange: try record(change)
+        case .stopDaemons: try stopDaemons(for: &change)
+        case .retireUnits: try retireUnits(of: change)
+        case .writeFiles: try writeFiles(of: change)
+        case .setHostName: if let name = change.newName { try setHostName(name) }
+        case .enableUnits: try enableUnits(of: change)
+        case .saveGeneration:
+            try saveGeneration(generation.text, source: generation.source, as: generation.number)
+        case .followUp: try followUp(change, run)
+        case .recordCompletion: try recordCompletion(of: change)
+        case .startDaemons: try startDaemons(after: change, run)
+        case .importKeys: try importKeys(of: change.config)
+        }
+    }
+
+    /// The failure of an optional part fails the run, but does not end it.
+    func attempt(isOptional: Bool, _ body: () throws(Diagnostic) -> Void) throws(Diagnostic) {
+        do {
+            try body()
+        } catch {
+            guard isOptional else { throw error }
+            outcome.noteFault(error)
+        }
+    }
+
+    private func unitRequests(after change: PlannedChange) throws(Diagnostic) -> UnitRequests {
         let requests = UnitRequests(
             isLive ? change.config.units : [], changed: change.changedUnits,
             log: try records.commandLog())
-        if !requests.units.isEmpty { try saveState(outcome.hasFailed ? .failed : .starting) }
+        try attempt(isOptional: change.isRestoring) { () throws(Diagnostic) in
+            if !requests.units.isEmpty { try saveState(outcome.hasFailed ? .failed : .starting) }
+        }
         return requests
     }
 
     /// Checks everything, and creates the users, whose IDs the rest of the plan needs.
     private func begin(_ text: [UInt8], _ validated: Reading, source: String, mode: Mode)
-        throws(Diagnostic) -> Change?
+        throws(Diagnostic) -> PlannedChange?
     {
-        let isNewText = try records.text(.applied) != text
-        if isLive, mode != .laterBoot, isNewText || isRecovering {
-            try importKeys(of: validated.draft.users)
-        }
         var change = try prepare(text, validated, mode)
         if let change, change.plan.abandonsData, mode == .laterBoot {
             try systemctl.stopDaemons(hostName: change.machine.hostName)
         }
         guard let first = change, !first.hasErrors else {
             outcome.diagnostics += change?.diagnostics ?? []
-            if mode != .laterBoot { try addKeys(of: text) }
             return nil
         }
         if !outcome.hasFailed { state.source = source }
@@ -89,9 +115,10 @@ extension Provisioner {
     }
 
     /// Saves what is about to be written, and the files that it replaces.
-    private func record(_ change: Change) throws(Diagnostic) {
+    private func record(_ change: PlannedChange) throws(Diagnostic) {
         try recordWrites(change.writes)
-        if isLive { inventory.schedule(after: change.writes + change.removals) }
+        let entries = change.writes + change.removals
+        inventory.schedule(after: isLive ? entries : entries.filter(\.isTrustedCertificate))
         if !change.unitsToEnable.isEmpty {
             let linked = linkedUnits(in: "/etc").union(linkedUnits(in: "/run"))
             for unit in change.unitsToEnable where !linked.contains(unit.name) {
@@ -116,6 +143,26 @@ extension Provisioner {
         }
     }
 
+    private func recordCompletion(of change: PlannedChange) throws(Diagnostic) {
+        var released: [String] = []
+        if !change.isRestoring {
+            released = inventory.didApply(change.plan)
+            inventory.users = change.config.users.map(\.name)
+            inventory.grants?.didApply(change.config.users)
+        }
+        try records.save(inventory)
+        for path in released { try records.removeOriginal(of: path) }
+    }
+
+    private func writeFiles(of change: PlannedChange) throws(Diagnostic) {
+        try write(change.writes)
+        for entry in change.removals {
+            try tree.write(entry)
+            outcome.changes.append(entry.removalSummary)
+        }
+        state.variables = change.variables
+    }
+
     func write(_ entries: [Plan.Entry]) throws(Diagnostic) {
         try tree.write(entries) { outcome.changes.append($0.summary) }
     }
@@ -129,16 +176,13 @@ extension Provisioner {
 
     // MARK: Units
 
-    /// Whether martlet.target was active, if the daemons had to be stopped.
-    private func stopDaemons(for change: Change) throws(Diagnostic) -> Bool {
-        guard isLive, change.stopsDaemons else { return false }
-        let wasActive = try systemctl.isRunning(Systemctl.target)
+    private func stopDaemons(for change: inout PlannedChange) throws(Diagnostic) {
+        change.hasStoppedDaemons = try systemctl.isRunning(Systemctl.target)
         try systemctl.stopDaemons(hostName: change.machine.hostName)
-        return wasActive
     }
 
     /// While their files exist: systemd needs them for `ExecStop=` and `[Install]`.
-    func retireUnits(of change: Change) throws(Diagnostic) {
+    func retireUnits(of change: PlannedChange) throws(Diagnostic) {
         for unit in change.unitsToDisable {
             let runtime =
                 inventory.enabledUnits.removeValue(forKey: unit) == true ? ["--runtime"] : []
@@ -155,7 +199,7 @@ extension Provisioner {
     }
 
     /// A unit that cannot be enabled does not hold up the others.
-    private func enableUnits(of change: Change) throws(Diagnostic) {
+    private func enableUnits(of change: PlannedChange) throws(Diagnostic) {
         for isRuntime in [false, true] {
             let units = change.unitsToEnable.filter { $0.isRuntime == isRuntime }
             var enabled =
@@ -182,7 +226,7 @@ extension Provisioner {
 }
 
 extension Plan.Entry {
-    /// For one of `Change.removals`.
+    /// For one of `PlannedChange.removals`.
     var removalSummary: String { "\(content == .absent ? "remove" : "restore") \(path)" }
 
     /// As `plan` and `apply` print it.

@@ -7,33 +7,20 @@ internal import NetworkModel
 
 /// Makes the running system take up the files that a run has written.
 extension Provisioner {
-    func followUp(_ change: Change, _ mode: Mode, wasActive: Bool) throws(Diagnostic) {
-        let isRepeating = isRecovering && mode == .manual
-        if isLive {
-            var steps = inventory.pending
-            if isRepeating || change.newName != nil, !steps.contains(.reloadSystemd) {
-                steps.insert(.reloadSystemd, at: 0)
+    /// A step that fails stays pending for the next run.
+    func followUp(_ change: PlannedChange, _ run: ProvisionRun) throws(Diagnostic) {
+        inventory.pending = run.followUps(inventory.pending, for: change, release: try release())
+        for step in inventory.pending {
+            try attempt(isOptional: change.isRestoring || step.isOptional) {
+                () throws(Diagnostic) in
+                try perform(step, waits: run.mode == .manual)
+                inventory.pending.removeAll { $0 == step }
             }
-            // The bundle in /etc would otherwise keep the public CAs of an earlier release.
-            if mode != .manual, change.plan.entries.contains(where: \.isTrustedCertificate),
-                !steps.contains(.updateCertificates)
-            {
-                steps.append(.updateCertificates)
-            }
-            for step in steps { try perform(step, waits: mode == .manual) }
         }
-        inventory.pending = []
-        var released: [String] = []
-        if !change.isRestoring {
-            released = inventory.didApply(change.plan)
-            inventory.users = change.config.users.map(\.name)
-            inventory.grants?.didApply(change.config.users)
-        }
-        try records.save(inventory)
-        for path in released { try records.removeOriginal(of: path) }
-        guard change.runsDaemons || wasActive else { return }
-        let isJoinChanged = change.writes.contains(where: \.isJoinSetting) || isRepeating
-        try startDaemons(restartsJoin: change.joinsCluster && isJoinChanged, mode: mode)
+    }
+
+    private func release() throws(Diagnostic) -> String {
+        Provisioner.value(of: "VERSION_ID", in: try tree.text("/usr/lib/os-release")) ?? ""
     }
 
     func perform(_ step: Inventory.Step, waits: Bool) throws(Diagnostic) {
@@ -47,11 +34,21 @@ extension Provisioner {
                 return outcome.diagnostics.append(Diagnostic(.warning, message))
             }
             try systemctl.run(["reload-or-restart"], [network]).check("reload '\(network)'")
-        case .updateCertificates:
-            try Subprocess(["update-ca-certificates", "--fresh"], on: loop).check(
-                "update the CA certificates")
+        case .updateCertificates: try updateCertificates()
         case .restart(let unit): try restartDaemon(unit, waits: waits)
         }
+    }
+
+    /// `--fresh` would first delete the links to all public CAs, which a full disk then leaves deleted.
+    /// Without it, only a certificate that has no link is hashed again.
+    private func updateCertificates() throws(Diagnostic) {
+        let stale = ["(", "-xtype", "l", "-o", "-lname", Paths.trustedCertificates + "/*", ")"]
+        for words in [
+            ["find", "/etc/ssl/certs"] + stale + ["-delete"], ["update-ca-certificates"],
+        ] {
+            try Subprocess(words, on: loop).check("update the CA certificates")
+        }
+        inventory.certificateRelease = try release()
     }
 
     /// Also one that has failed, which its previous settings may have caused.
@@ -72,13 +69,14 @@ extension Provisioner {
     }
 
     /// Never waits: the daemons are ready only when enough other machines are up.
-    private func startDaemons(restartsJoin: Bool, mode: Mode) throws(Diagnostic) {
-        if restartsJoin {
+    func startDaemons(after change: PlannedChange, _ run: ProvisionRun) throws(Diagnostic) {
+        guard change.runsDaemons || change.hasStoppedDaemons else { return }
+        if run.restartsJoin(for: change) {
             try systemctl.run(["restart", "--no-block"], [Systemctl.joinService])
                 .check("restart '\(Systemctl.joinService)'")
             outcome.noteRestart(of: Systemctl.joinService)
         }
-        if mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
+        if run.mode == .manual, outcome.changes.isEmpty, try systemctl.isRunning(Systemctl.target) {
             return
         }
         try systemctl.run(["start", "--no-block"], [Systemctl.target, Systemctl.allDaemons]).check(

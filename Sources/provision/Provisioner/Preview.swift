@@ -42,7 +42,7 @@ extension Provisioner {
         }
     }
 
-    private func summaries(of change: Change) throws(Diagnostic) -> [String] {
+    private func summaries(of change: PlannedChange) throws(Diagnostic) -> [String] {
         let requests = UnitRequests(
             isLive ? change.config.units : [], changed: change.changedUnits,
             log: try records.commandLog())

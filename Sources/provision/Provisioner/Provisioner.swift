@@ -2,7 +2,7 @@
 ///
 /// `apply` serves `martlet provision apply` and `boot` serves `martlet-provision boot`. Both read
 /// facts, let `CloudConfig` plan, compare the plan with the disk (`FileTree`), write what differs,
-/// and then ask systemd for unit jobs (`Systemctl`).
+/// and then ask systemd for unit jobs (`Systemctl`). `BootSequence` and `ProvisionRun` choose the steps.
 ///
 /// Invariants:
 /// - Nothing is written unless the text is valid, the plan has no error and every path is usable.
@@ -30,6 +30,8 @@ package final class Provisioner {
         package var changes: [String] = []
         /// The text itself has an error.
         package var isInvalid = false
+        /// A disk, a tool or a server has failed, so another attempt may succeed.
+        var isRetryable = false
         /// The daemons that were restarted for their settings.
         package var restartedDaemons: [String] = []
         /// Of a trial: the generation that was in force before it.
@@ -41,7 +43,16 @@ package final class Provisioner {
 
         mutating func noteRestart(of daemon: String) {
             changes.append("restart \(daemon)")
-            restartedDaemons.append(daemon)
+            if daemon != Inventory.dockerAPI { restartedDaemons.append(daemon) }
+        }
+
+        mutating func note(_ new: [Diagnostic]) {
+            diagnostics += new.filter { !diagnostics.contains($0) }
+        }
+
+        mutating func noteFault(_ error: Diagnostic) {
+            note([error])
+            isRetryable = true
         }
     }
 
@@ -106,6 +117,7 @@ package final class Provisioner {
             if asTrial { try records.save(history) }
             let requests = try converge(
                 text, reading, source: data.name, mode: .manual, generation: generation)
+            if isLive, requests != nil { try records.set(.appliedByHand) }
             lock.release()
             if let requests { try finish(requests, timeout: timeout) }
         } catch {

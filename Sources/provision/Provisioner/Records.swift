@@ -22,7 +22,23 @@ struct Records {
         var path: String { "\(Records.directory)/\(rawValue)" }
     }
 
+    /// Empty files, which last until the next boot.
+    enum Marker: String {
+        /// The boot unit has run.
+        case booted
+        /// Its last run has failed, and systemd repeats it.
+        case retry
+        /// An operator has applied a cloud-config since that run began.
+        case appliedByHand = "applied-by-hand"
+
+        var path: String { "\(Records.runtimeDirectory)/\(rawValue)" }
+    }
+
     let tree: FileTree
+
+    func has(_ marker: Marker) -> Bool { tree.exists(marker.path) }
+    func set(_ marker: Marker) throws(Diagnostic) { try save([], at: marker.path) }
+    func clear(_ marker: Marker) throws(Diagnostic) { try remove(marker.path) }
 
     /// Nil before the first run, and for a damaged file, which the next run replaces.
     func state(ifDamaged warn: (Diagnostic) -> Void) throws(Diagnostic) -> ProvisionState? {

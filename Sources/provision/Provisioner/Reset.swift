@@ -63,7 +63,7 @@ extension Provisioner {
         if let identity {
             // Without its key but with the original's name, a member could join in the original's place.
             try assume(identity)
-        } else if tree.exists(Provisioner.bootMarker) {
+        } else if records.has(.booted) {
             // Where the boot provisions the machine, it also names it.
             paths.append(Paths.hostName)
         }

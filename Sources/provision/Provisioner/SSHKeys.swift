@@ -6,17 +6,39 @@ extension Provisioner {
     /// Adds the keys of a cloud-config that cannot be applied, so that an operator can log in.
     func addKeys(of text: [UInt8]) throws(Diagnostic) {
         let draft = Reading(text, variables: variables).draft
-        var writes: [Plan.Entry] = []
-        for entry in SSHKeyPlan(
-            draft, for: try addingFiles(of: draft, to: facts()), onlyAdding: true
-        ).entries {
-            if try tree.differs(entry) { writes.append(entry) }
-        }
+        let keys = SSHKeyPlan(draft, for: try addingFiles(of: draft, to: facts()), onlyAdding: true)
+        let writes = try differing(keys.entries)
         if writes.contains(where: { !$0.bytes.isEmpty }) { try write(writes) }
     }
 
+    /// Installs new keys of the platform at once, whatever becomes of the user data.
+    func addKeys(of new: Metadata?) {
+        guard let new, new.sshKeys != metadata?.sshKeys else { return }
+        metadata = new
+        do throws(Diagnostic) {
+            try addKeys(of: Provisioner.emptyText)
+        } catch {
+            outcome.note([Diagnostic(.warning, error.message)])
+        }
+    }
+
+    func importKeys(of config: CloudConfig) throws(Diagnostic) {
+        fetchKeys(of: config.users)
+        guard !importedKeys.isEmpty else { return }
+        let keys = SSHKeyPlan(config, for: try addingFiles(of: config, to: facts()))
+        // `write_files` takes precedence.
+        let written = Set(config.files.filter { !$0.appends }.map(\.path))
+        try write(differing(keys.entries.filter { !written.contains($0.path) }))
+    }
+
+    private func differing(_ entries: [Plan.Entry]) throws(Diagnostic) -> [Plan.Entry] {
+        var writes: [Plan.Entry] = []
+        for entry in entries where try tree.differs(entry) { writes.append(entry) }
+        return writes
+    }
+
     /// A user whose keys cannot be fetched keeps those that were imported before.
-    func importKeys(of users: [CloudConfig.User]) throws(Diagnostic) {
+    func fetchKeys(of users: [CloudConfig.User]) {
         for user in users where !user.keyURLs.isEmpty {
             do throws(Diagnostic) {
                 let sources = try DataSources(root: nil, patience: Limits.keyImport, on: loop)

@@ -38,7 +38,7 @@ extension Provisioner {
 
     /// Adds the writes that give the store its options. Only a trial and its revert restart the store,
     /// because applies by hand may run on all members at once.
-    func compareStoreOptions(_ change: inout Change, _ mode: Mode) throws(Diagnostic) {
+    func compareStoreOptions(_ change: inout PlannedChange, _ mode: Mode) throws(Diagnostic) {
         guard mode != .laterBoot, change.machine.clusterRole == .member,
             let wanted = change.config.cluster?.storeOptions ?? restoredStoreOptions,
             let options = try? StoreOption.list(wanted)

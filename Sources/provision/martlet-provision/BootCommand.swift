@@ -13,6 +13,7 @@ struct BootCommand: ParsableCommand {
             """)
 
     func run() throws {
-        guard BootRun.perform() else { throw ExitCode.failure }
+        let code = BootRun.perform()
+        guard code == 0 else { throw ExitCode(code) }
     }
 }

@@ -100,19 +100,19 @@ private final class ChangeRun {
             OwedReport.remove()
             return true
         }
-        // The run may have ended between the confirmation and its report.
         let current = try? provisioner().generations().current
-        if leftover == nil, report.state == .trial, let previous = report.previousGeneration,
-            let current, current != previous
-        {
+        let hasSwitched = report.previousGeneration.map { $0 != current.map(Int64.init) ?? $0 }
+        guard
+            let end = ConfigTrial.end(
+                interruptedBefore: leftover?.run,
+                isInForce: report.state == .trial && hasSwitched == true, isReportOwed: owed != nil)
+        else {
             report.state = .done
             return send(report)
         }
         let outcome = Provisioner.Outcome(
             diagnostics: [Diagnostic(.error, reason)] + (leftover?.errors ?? []))
-        return try reportRevert(
-            of: report.id, leftover?.hasFailed == true ? .failed : .reverted, outcome,
-            mayReboot: owed != nil && leftover?.changes.isEmpty == false)
+        return try reportRevert(of: report.id, end, outcome)
     }
 
     // MARK: Trials
@@ -121,7 +121,14 @@ private final class ChangeRun {
     private func conclude(_ request: ChangeRequest, _ applied: Provisioner.Outcome) throws {
         write(applied)
         var outcome = applied
-        if !applied.hasFailed, let error = try judge(request, &outcome) {
+        let current = (try? provisioner().generations().current) ?? 0
+        let trial = ConfigTrial(
+            applied: applied.run, isNewGeneration: current != applied.previousGeneration)
+        if trial.onlySwitchesGeneration {
+            outcome.changes.append("switch to generation \(current)")
+        }
+        for check in trial.checks where !outcome.hasFailed {
+            guard let error = try failure(of: check, request, outcome) else { continue }
             log.error(error.description)
             outcome.diagnostics.append(error)
         }
@@ -134,27 +141,20 @@ private final class ChangeRun {
             because: error.description, timeout: .seconds(UInt64(request.jobSeconds)))
         if let reverted { write(reverted) }
         outcome.diagnostics += reverted?.errors ?? []
-        let isReverted = reverted?.hasFailed == false && !outcome.changes.isEmpty
-        try reportRevert(
-            of: request.id, isReverted ? .reverted : .failed, outcome,
-            mayReboot: reverted != nil && !applied.changes.isEmpty)
+        try reportRevert(of: request.id, trial.end(after: reverted?.run), outcome)
     }
 
-    /// Why a trial that was applied without an error must be reverted; nil if it may stay.
-    private func judge(_ request: ChangeRequest, _ outcome: inout Provisioner.Outcome) throws
-        -> Diagnostic?
-    {
-        if outcome.changes.isEmpty {
-            // Another text with the same effect is still something to undo.
-            let current = try provisioner().generations().current
-            guard current != outcome.previousGeneration else { return nil }
-            outcome.changes.append("switch to generation \(current)")
-        } else {
+    private func failure(
+        of check: ConfigTrial.Check, _ request: ChangeRequest, _ outcome: Provisioner.Outcome
+    ) throws -> Diagnostic? {
+        switch check {
+        case .daemonHealth:
             // systemd-networkd and the units take up a change only after their jobs have ended.
             _ = loop.run(for: Limits.trialDelay) { false }
-            if let error = try healthFailure(of: outcome.restartedDaemons) { return error }
+            return try healthFailure(of: outcome.restartedDaemons)
+        case .confirmation:
+            return awaitConfirmation(of: request, ChangeReport(request.id, .trial, outcome))
         }
-        return awaitConfirmation(of: request, ChangeReport(request.id, .trial, outcome))
     }
 
     /// A store is healthy if it answers a linearizable read, for which it must follow the leader.
@@ -196,10 +196,11 @@ private final class ChangeRun {
     /// The final report is on the disk before the reboot, and no later run reboots for such a report.
     @discardableResult
     private func reportRevert(
-        of id: String, _ state: ChangeReport.State, _ outcome: Provisioner.Outcome, mayReboot: Bool
+        of id: String, _ end: ConfigTrial.Revert, _ outcome: Provisioner.Outcome
     ) throws -> Bool {
+        let state: ChangeReport.State = end.isReverted ? .reverted : .failed
         try? OwedReport.save(ChangeReport(id, state, outcome))
-        guard mayReboot,
+        guard end.mayReboot,
             range(ChangeRequest.key(of: machine), until: Loop.clock + Limits.revertGrace) == nil
         else { return send(ChangeReport(id, state, outcome)) }
         var outcome = outcome
@@ -284,5 +285,8 @@ extension ChangeReport {
 }
 
 extension Provisioner.Outcome {
+    fileprivate var run: ConfigTrial.Run {
+        .init(hasFailed: hasFailed, hasChanges: !changes.isEmpty)
+    }
     fileprivate var errors: [Diagnostic] { diagnostics.filter { $0.kind == .error } }
 }

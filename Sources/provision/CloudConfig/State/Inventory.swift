@@ -1,4 +1,5 @@
 package import Base
+internal import NetworkModel
 
 /// What provisioning has written, so that a later cloud-config removes that and nothing else.
 ///
@@ -6,6 +7,8 @@ package import Base
 /// with the steps that follow the writes. A run that is killed thus leaves nothing unrecorded.
 package struct Inventory: Equatable, Sendable {
     package static let formatVersion: Int64 = 1
+    /// It reads the proxy and the CAs once, and exits by itself when it is idle.
+    package static let dockerAPI = "martlet-docker-api.service"
 
     package struct Record: Equatable, Sendable {
         /// Of the contents that are ours; more than one only during a run.
@@ -20,6 +23,9 @@ package struct Inventory: Equatable, Sendable {
     package enum Step: Hashable, Sendable {
         case reloadSystemd, reloadNetwork, updateCertificates
         case restart(String)
+
+        /// The units start even if it fails: the previous CA bundle stays in place.
+        package var isOptional: Bool { self == .updateCertificates }
     }
 
     package private(set) var files: [String: Record] = [:]
@@ -29,6 +35,8 @@ package struct Inventory: Equatable, Sendable {
     /// Nil in the file of a release that did not record them.
     package var grants: Grants?
     package var pending: [Step] = []
+    /// The release under which the CA bundle was last rebuilt.
+    package var certificateRelease: String?
     /// A run has begun to write and has not finished.
     package var isIncomplete = false
 
@@ -80,11 +88,16 @@ package struct Inventory: Equatable, Sendable {
 
     /// Records the steps that these writes and removals call for.
     package mutating func schedule(after entries: [Plan.Entry]) {
+        var daemons = entries.compactMap(\.daemon)
+        if entries.contains(where: \.isTrustedCertificate) { daemons.append(Inventory.dockerAPI) }
+        if entries.contains(where: { $0.path == Paths.proxy }) {
+            daemons += [Inventory.dockerAPI, IngressHost.unit]
+        }
         let steps: [Step] =
             (entries.contains(where: \.needsReload) ? [.reloadSystemd] : [])
             + (entries.contains(where: \.isNetworkFile) ? [.reloadNetwork] : [])
             + (entries.contains(where: \.isTrustedCertificate) ? [.updateCertificates] : [])
-            + entries.compactMap(\.daemon).map(Step.restart)
+            + daemons.map(Step.restart)
         for step in steps where !pending.contains(step) { pending.append(step) }
     }
 
@@ -123,7 +136,11 @@ extension Plan.Entry {
 
 extension Inventory {
     package var json: JSON {
-        .object(
+        let optional = [
+            grants.map { JSON.Member("grants", $0.json) },
+            certificateRelease.map { JSON.Member("certificate_release", .string($0)) },
+        ].compactMap { $0 }
+        return .object(
             [
                 .init("version", .integer(Inventory.formatVersion)),
                 .init(
@@ -134,7 +151,7 @@ extension Inventory {
                 .init("users", .array(users.map(JSON.string))),
                 .init("pending", .array(pending.map { .string($0.word) })),
                 .init("incomplete", .bool(isIncomplete)),
-            ] + (grants.map { [JSON.Member("grants", $0.json)] } ?? []))
+            ] + optional)
     }
 
     package init(parsing bytes: [UInt8]) throws(ProvisionState.Failure) {
@@ -148,6 +165,7 @@ extension Inventory {
         users = json["users"]?.items?.compactMap(\.text) ?? []
         grants = json["grants"].map(Grants.init)
         pending = json["pending"]?.items?.compactMap(\.text).map(Step.init) ?? []
+        certificateRelease = json["certificate_release"]?.text
         isIncomplete = json["incomplete"]?.isTrue ?? false
     }
 }
