@@ -393,15 +393,17 @@ let package = Package(
             ]),
         // provision
         library("provision/CloudConfig", ["NetworkModel", "UnitFiles", "CZlib", "YAML", "Base"]),
+        library("provision/PlatformData", ["CloudConfig", "YAML", "Base"]),
         library(
             "provision/DataSources",
-            ["CloudConfig", "Daemon", "Fetch", "EventLoop", "YAML", "Base"]),
+            ["PlatformData", "CloudConfig", "Daemon", "Fetch", "EventLoop", "Base"]),
         library(
             "provision/Installer",
             ["CloudConfig", "DataSources", "BootSlots", "Daemon", "EventLoop", "Base"]),
         library(
             "provision/Provisioner",
             [
+                "PlatformData",
                 "NetworkModel", "CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS",
                 "Base",
             ]),
@@ -412,7 +414,7 @@ let package = Package(
             "provision/martlet-provision",
             [
                 "ClusterModel", "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain",
-                "EventLoop", "Prometheus", "Provisioner", "CloudConfig", "DataSources", "Fetch",
+                "EventLoop", "Prometheus", "Provisioner", "CloudConfig", "PlatformData", "Fetch",
                 "Roff", "SystemdBus", "Base", argumentParser,
             ]),
         // cli
@@ -497,7 +499,8 @@ let package = Package(
             [
                 "UpdateOperations", "RolloutEngine", "Problems", "Plans", "ClusterModel",
                 "ClusterQueries", "CommandBase", "CloudConfig", "Daemon", "DataSources",
-                "Installer", "Join", "Provisioner", "Records", "ReleaseBundle", "Templates",
+                "PlatformData", "Installer", "Join", "Provisioner", "Records", "ReleaseBundle",
+                "Templates",
                 "Diagnostics",
                 "Timeline", "UnitFiles", "Client", "EventLoop", "RPC", "TLS", "Wire", "Base",
                 argumentParser,
@@ -625,6 +628,7 @@ let package = Package(
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
+        tests("PlatformDataTests", ["PlatformData", "CloudConfig"], resources: ["Cases"]),
         tests("CompatTests", ["Compat", "Containers", "Base"]),
         tests(
             "TimelineTests",

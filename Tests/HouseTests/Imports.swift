@@ -17,7 +17,7 @@ enum Layers {
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
         "UserOperations", "Projects", "VolumeControl",
-        "ImageCatalog", "ImageFormat",
+        "ImageCatalog", "ImageFormat", "PlatformData",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress",
     ]

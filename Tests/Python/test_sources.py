@@ -39,12 +39,41 @@ def test_each_platform_is_chosen_by_dmi(processes):
         assert tree["seen"] == PUBLIC
 
 
-def test_a_platform_without_a_public_address_does_not_lend_the_private_one(processes):
+def test_a_platform_without_a_public_address_lends_the_private_one_with_a_warning(processes):
     routes = ec2(DATA)
     del routes["/latest/meta-data/public-ipv4"]
+    tree = blank(processes)
     with serving(routes) as (url, _):
-        shown = blank(processes).run("apply", "--source", "ec2", "--metadata-url", url, code=1)
-    assert "no address is known for '$public_ipv4'" in shown
+        shown = tree.run("apply", "--source", "ec2", "--metadata-url", url)
+    assert "no address for '$public_ipv4', so the private one is used" in shown
+    assert tree["seen"] == f"{PRIVATE} {PRIVATE}"
+
+
+def test_network_settings_are_replaced_only_by_valid_ones(processes):
+    tree, seed, file = blank(processes), "var/lib/cloud/seed/nocloud/", "etc/systemd/network/80-platform-eth0.network"
+
+    def apply(settings):
+        tree.write(seed + "network-config", settings)
+        return tree.run("apply", "--source", "auto")
+
+    tree.write(seed + "user-data", TEXT % "seed")
+    settings = "version: 2\nethernets: {eth0: {addresses: [%s/24]}}\n"
+    assert "network-config, line 2" in apply(settings % "192.0.2") and file not in tree and tree["seen"] == "seed"
+    apply(settings % PRIVATE)
+    assert "invalid YAML" in apply("version: [") and f"Address={PRIVATE}/24\n" in tree[file]
+    apply("")
+    assert file not in tree
+
+
+def test_vmware_is_asked_through_its_program(processes):
+    tree = blank(processes)
+    tree.write("sys/class/dmi/id/sys_vendor", "VMware, Inc.\n")
+    tree.environment["PATH"] = str(tree.path / "bin")
+    assert "no user data in any source" in tree.run("apply", "--source", "auto", code=1)
+    tree.write("bin/vmware-rpctool", f'#!/bin/sh\n[ "$1" = "info-get guestinfo.userdata" ] && echo "{TEXT % "vm"}"\n')
+    (tree.path / "bin/vmware-rpctool").chmod(0o755)
+    tree.run("apply", "--source", "auto")
+    assert tree["seen"] == "vm"
 
 
 def test_a_failing_service_is_an_error_and_not_empty_user_data(processes):

@@ -29,7 +29,7 @@ package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
 }
 
 /// A value as a diagnostic shows it.
-func quoted(_ text: String) -> String {
+package func quoted(_ text: String) -> String {
     let shown = text.unicodeScalars.prefix(Limits.quotedValue)
     return "'\(Substring(shown))\(shown.endIndex < text.endIndex ? "…" : "")'"
 }

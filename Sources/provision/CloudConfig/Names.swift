@@ -47,7 +47,9 @@ package enum Names {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    static func consists(_ text: some StringProtocol, ofAlphanumericsAnd others: String) -> Bool {
+    package static func consists(_ text: some StringProtocol, ofAlphanumericsAnd others: String)
+        -> Bool
+    {
         text.utf8.allSatisfy { isAlphanumeric($0) || others.utf8.contains($0) }
     }
 
@@ -107,14 +109,14 @@ package enum Names {
         }.joined()
     }
 
-    static func octets(ofIPv4 text: String) -> [UInt8]? {
+    package static func octets(ofIPv4 text: String) -> [UInt8]? {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         let octets = parts.compactMap { part in UInt8(part).flatMap { "\($0)" == part ? $0 : nil } }
         return parts.count == 4 && octets.count == 4 ? octets : nil
     }
 
     /// The eight groups, so that two spellings of an address compare equal.
-    static func groups(ofIPv6 text: String) -> [UInt16]? {
+    package static func groups(ofIPv6 text: String) -> [UInt16]? {
         guard consists(text, ofAlphanumericsAnd: ":") else { return nil }
         let halves = text.split(separator: "::", omittingEmptySubsequences: false).map { half in
             half.isEmpty ? [] : half.split(separator: ":", omittingEmptySubsequences: false)

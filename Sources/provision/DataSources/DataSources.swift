@@ -1,35 +1,20 @@
 /// Finds a machine's user data and metadata: in a file, the firmware, a drive, at a URL or in the
 /// metadata service of a cloud.
 ///
-/// `SourceSettings` reads the kernel command line and DMI, and `DataSources.find` tries the sources.
+/// It reads the sources that `SourceSearch` asks for, and hands their bytes to `PlatformData`.
 ///
 /// Invariants:
-/// - A metadata address is contacted only if DMI or a setting names its platform.
 /// - A source that exists and cannot be read is an error, never empty user data.
 /// - No message has the password or the query of a URL, or any of the user data.
 ///
-/// Imports: `CloudConfig`, `Daemon`, `Fetch`, `EventLoop`, `YAML`, `Base`, the C library.
+/// Imports: `PlatformData`, `CloudConfig`, `Daemon`, `Fetch`, `EventLoop`, `Base`, the C library.
 /// Never: the meaning of the user data, the store.
 package import Base
 package import CloudConfig
 internal import Daemon
 package import EventLoop
 internal import Glibc
-
-/// What a source gave.
-package struct SourceData: Equatable, Sendable {
-    /// As `martlet provision status` shows it.
-    package var name: String
-    /// Nil when the source has only metadata.
-    package var text: [UInt8]?
-    package var metadata: Metadata?
-
-    package init(name: String, text: [UInt8]?, metadata: Metadata? = nil) {
-        self.name = name
-        self.text = text?.allSatisfy { $0 <= 0x20 } == true ? nil : text
-        self.metadata = metadata
-    }
-}
+package import PlatformData
 
 package struct DataSources {
     package static let userDataFile = Paths.records + "/user-data"
@@ -40,7 +25,7 @@ package struct DataSources {
     package var settings: SourceSettings
     /// How long a server that does not answer is retried. The network may still be starting.
     package var patience: Instant.Span
-    /// Gets the reason for a wait, and warnings.
+    /// Gets the reason for a wait.
     package var report: (Diagnostic) -> Void = { _ in }
     /// A container sees the firmware, the kernel command line and the disks of its host.
     let seesHardware: Bool
@@ -55,48 +40,43 @@ package struct DataSources {
         if seesHardware {
             var detected = settings
             detected.detect {
-                (try? read("/sys/class/dmi/id/\($0)")).flatMap { $0 }.map(DataSources.line) ?? ""
+                (try? read("/sys/class/dmi/id/\($0)"))?.trimmedText ?? ""
             }
             settings = detected
         }
         for path in (seesHardware ? ["/proc/cmdline"] : []) + [Paths.records + "/source"] {
-            let arguments = try read(path).map(DataSources.line) ?? ""
+            let arguments = try read(path)?.trimmedText ?? ""
             try settings.add(arguments: arguments)
         }
     }
 
-    /// The first source that has user data, with the platform's metadata. Nil when there is none.
     package func find() throws(Diagnostic) -> SourceData? {
-        let local = try findLocal()
-        guard let platform = settings.platform else { return local }
-        guard var local, local.text != nil else { return try fetch(platform) }
-        var brief = self
-        brief.patience = min(patience, Limits.optionalMetadata)
-        do throws(Diagnostic) {
-            local.metadata = try brief.fetch(platform).metadata
-        } catch {
-            report(Diagnostic(.warning, error.message))
-        }
-        return local
+        try SourceSearch(settings, read: data(from:)).find()
     }
 
-    private func findLocal() throws(Diagnostic) -> SourceData? {
-        if let source = try file(DataSources.userDataFile, name: "file \(DataSources.userDataFile)")
-        {
-            unsafe chmod(root + DataSources.userDataFile, 0o600)
-            return source
+    package func findBeforeNetwork() throws(Diagnostic) -> SourceData? {
+        try SourceSearch(settings, read: data(from:)).findBeforeNetwork()
+    }
+
+    private func data(from source: Source) throws(Diagnostic) -> SourceData? {
+        let (path, credential) = (DataSources.userDataFile, DataSources.credential)
+        var brief = self
+        brief.patience = min(patience, Limits.optionalMetadata)
+        switch source {
+        case .file:
+            unsafe chmod(root + path, 0o600)
+            return try file(path, name: "file \(path)")
+        case .url(let url): return try download(url)
+        case .credential:
+            return try file(
+                "/run/credentials/@system/\(credential)", name: "credential \(credential)")
+        case .firmware: return try fromFirmware()
+        case .seed(let seed): return try fromSeed(seed)
+        case .drive: return try fromDrives()
+        case .platform(let platform, let isOptional):
+            return try (isOptional ? brief : self).fetch(platform)
+        case .linkLocal(let platform): return try brief.fetchFromLinkLocal(platform)
         }
-        if let url = settings.url { return try download(url) }
-        let credential = DataSources.credential
-        if let source = try file(
-            "/run/credentials/@system/\(credential)", name: "credential \(credential)")
-        {
-            return source
-        }
-        if let source = try fromFirmware() { return source }
-        if let source = try fromSeed() { return source }
-        // The other platforms attach no such drive, so the boot need not wait for udev.
-        return [nil, .openstack].contains(settings.platform) ? try fromDrives() : nil
     }
 
     private func fromFirmware() throws(Diagnostic) -> SourceData? {
@@ -127,13 +107,6 @@ package struct DataSources {
     }
 
     static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
-
-    /// Without the white space around it.
-    static func line(_ bytes: [UInt8]) -> String {
-        let start = bytes.drop { $0 <= 0x20 }
-        return String(
-            decoding: start.dropLast(start.reversed().prefix { $0 <= 0x20 }.count), as: UTF8.self)
-    }
 }
 
 extension Subprocess {

@@ -2,20 +2,28 @@ internal import Base
 package import CloudConfig
 internal import EventLoop
 internal import Fetch
+package import PlatformData
 
 /// User data and SSH keys from URLs.
 extension DataSources {
-    package static func isURL(_ text: String) -> Bool {
-        ["http://", "https://"].contains(where: text.lowercased().hasPrefix)
+    package func download(_ url: String) throws(Diagnostic) -> SourceData {
+        SourceData(name: "URL \(URLText.redacted(url))", text: try get(url))
+    }
+
+    func download(seed: String) throws(Diagnostic) -> SourceData {
+        let base = seed.hasSuffix("/") ? seed : seed + "/"
+        return try SourceData(noCloud: URLText.redacted(seed)) { (name) throws(Diagnostic) in
+            try get(base + name, isOptional: name == "network-config")
+        }
     }
 
     /// Follows redirects, verifies TLS and uses the proxy that the environment names.
-    package func download(_ url: String) throws(Diagnostic) -> SourceData {
+    private func get(_ url: String, isOptional: Bool = false) throws(Diagnostic) -> [UInt8]? {
         let name = URLText.redacted(url)
         let downloader = Downloader(
             .init(agent: "martlet", timeout: Limits.downloadTimeout, caFile: nil, proxy: nil))
         let limit = CloudConfig::Limits.text
-        let text: [UInt8] = try retrying("cannot fetch '\(name)'") {
+        return try retrying("cannot fetch '\(name)'") {
             var body: [UInt8] = []
             do throws(Downloader.Failure) {
                 try downloader.get(url) { piece in
@@ -28,10 +36,10 @@ extension DataSources {
                 let isFinal =
                     error.description.hasPrefix("HTTP status 4")
                     && !error.description.hasSuffix("429")
+                if isFinal, isOptional { return .done(nil) }
                 return isFinal ? .failed(error.description) : .again(error.description)
             }
         }
-        return SourceData(name: "URL \(name)", text: text)
     }
 
     /// The response is authorized_keys lines, or a JSON list of objects with a `key`.

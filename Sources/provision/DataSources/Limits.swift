@@ -12,6 +12,4 @@ enum Limits {
     static let quietAttempts = 4
     /// Seconds for udev to find the disks.
     static let deviceSeconds = 60
-    /// SSH keys of one platform or URL.
-    static let keys = 256
 }

@@ -3,6 +3,7 @@ internal import CloudConfig
 internal import Daemon
 internal import DataSources
 internal import EventLoop
+internal import PlatformData
 
 /// Provisioning at boot.
 extension Provisioner {
@@ -49,6 +50,7 @@ extension Provisioner {
     private func applyBootSource(_ notify: @escaping (BootEvent) -> Void) -> UnitRequests? {
         do throws(Diagnostic) {
             guard let source = try findSource(notify) else { return nil }
+            adoptNetwork(of: source, .boot)
             try adopt(source.metadata)
             guard let text = source.text else { return nil }
             if try records.text(.boot) != text {

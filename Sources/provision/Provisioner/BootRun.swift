@@ -39,6 +39,14 @@ package enum BootRun {
         return !outcome.hasFailed
     }
 
+    /// `martlet-provision network`.
+    package static func prepareNetwork() throws {
+        let outcome = try Provisioner(root: nil, on: Loop()).prepareNetwork()
+        report(
+            outcome, after: Provisioner.Outcome(), Log(program: "martlet-provision"),
+            toConsole: false)
+    }
+
     private static func report(
         _ outcome: Provisioner.Outcome, after reported: Provisioner.Outcome, _ log: Log,
         toConsole: Bool
@@ -63,7 +71,7 @@ package enum BootRun {
     }
 
     /// Never blocks: a serial console may have nobody at its other end.
-    private static func console(_ lines: [String]) {
+    static func console(_ lines: [String]) {
         let flags = O_WRONLY | O_APPEND | O_NOCTTY | O_NONBLOCK
         let text = lines.map { "martlet-provision: \(TerminalText.escape($0))\n" }.joined()
         try? FileDescriptor(opening: "/dev/console", flags).writeAll(Array(text.utf8))

@@ -1,9 +1,9 @@
 internal import CloudConfig
 internal import Daemon
-internal import DataSources
 internal import Glibc
 internal import Join
 internal import NetworkModel
+internal import PlatformData
 
 /// Reads the `MachineFacts`.
 extension Provisioner {

@@ -1,6 +1,6 @@
 package import Base
 package import CloudConfig
-internal import DataSources
+internal import PlatformData
 
 /// The history of cloud-configs, rollbacks, and trials that are reverted unless they are confirmed.
 extension Provisioner {

@@ -1,5 +1,5 @@
 internal import CloudConfig
-package import DataSources
+package import PlatformData
 
 /// `martlet provision plan`.
 extension Provisioner {
@@ -28,7 +28,7 @@ extension Provisioner {
             if isLive { try checkPrivileges() }
             try loadState()
             isTrial = asTrial
-            metadata = data.metadata ?? metadata
+            metadata = data.metadata?.replacing(metadata) ?? metadata
             guard let change = try prepare(text, reading, .manual) else { return (outcome, []) }
             outcome.diagnostics += change.diagnostics
             guard !change.hasErrors else { return (outcome, []) }

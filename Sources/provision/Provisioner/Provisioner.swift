@@ -13,14 +13,14 @@
 /// - No unit job is awaited while the lock is held or before the boot unit reports readiness, so a
 ///   unit may depend on the daemons, on the cluster or on the boot unit.
 ///
-/// Imports: `CloudConfig`, `DataSources`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
+/// Imports: `CloudConfig`, `PlatformData`, `DataSources`, `Daemon`, `EventLoop`, `Join`, `TLS`, `Base`, the C library.
 /// Never: the store.
 package import Base
 package import CloudConfig
 package import Daemon
-package import DataSources
 package import EventLoop
 internal import Glibc
+package import PlatformData
 
 package final class Provisioner {
     /// The result of a run.
@@ -99,6 +99,7 @@ package final class Provisioner {
             let lock = try lock()
             try finishReset()
             try loadState()
+            adoptNetwork(of: data, .apply)
             try adopt(data.metadata)
             try adoptStoredText()
             if asTrial { history.beginTrial() } else { history.endTrial() }
@@ -162,7 +163,7 @@ package final class Provisioner {
 
     /// Later runs use it too, until a source has other metadata.
     func adopt(_ new: Metadata?) throws(Diagnostic) {
-        guard let new else { return }
+        guard let new = new?.replacing(metadata) else { return }
         metadata = new
         try records.save(new)
     }

@@ -1,6 +1,6 @@
 internal import Base
 internal import CloudConfig
-internal import DataSources
+internal import PlatformData
 
 /// The files in which provisioning remembers its runs.
 struct Records {

@@ -21,7 +21,9 @@ extension Provisioner {
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
-    private static let keptRecords = ["user-data", "source", "reset"]
+    private static let keptRecords = [
+        "user-data", "custom-data", "source", "platform-network", "reset",
+    ]
 
     /// With `newName`, the machine also gets a new ID, and its volumes are set aside.
     package func reset(reboots: Bool, newName: String? = nil) -> Outcome {

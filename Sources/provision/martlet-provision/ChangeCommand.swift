@@ -4,9 +4,9 @@ import Client
 import CloudConfig
 import ClusterModel
 import Daemon
-import DataSources
 import EventLoop
 import Join
+import PlatformData
 import Provisioner
 import Wire
 

@@ -23,7 +23,9 @@ struct MartletProvision: DaemonCommand {
             Exit codes: 0 stopped by a signal, 1 could not start, 2 usage error.
             """,
         version: DaemonMain.version,
-        subcommands: [BootCommand.self, ChangeCommand.self, RecoverCommand.self])
+        subcommands: [
+            BootCommand.self, NetworkCommand.self, ChangeCommand.self, RecoverCommand.self,
+        ])
 
     @OptionGroup var daemon: DaemonFlags
 

@@ -3,10 +3,10 @@ internal import CloudConfig
 internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
-internal import DataSources
 internal import EventLoop
 internal import Join
 internal import Plans
+internal import PlatformData
 internal import Provisioner
 internal import RolloutEngine
 internal import UpdateOperations

@@ -2,8 +2,8 @@ package import ArgumentParser
 internal import Base
 internal import CloudConfig
 package import CommandBase
-internal import DataSources
 internal import Installer
+internal import PlatformData
 internal import Provisioner
 
 package struct InstallVerb: Verb {

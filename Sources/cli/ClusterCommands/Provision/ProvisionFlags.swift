@@ -5,6 +5,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import DataSources
 internal import Plans
+internal import PlatformData
 internal import Provisioner
 internal import Wire
 
@@ -14,8 +15,8 @@ package struct ProvisionSourceFlags: ParsableArguments {
     package var file: String?
     @Option(
         help: ArgumentHelp(
-            "Instead of a file: the metadata service of ec2, gce, openstack, azure, digitalocean or "
-                + "hetzner; or 'auto' for the sources of a boot.", valueName: "platform"))
+            "Instead of a file: the user data of ec2, gce, openstack, azure, digitalocean, hetzner or "
+                + "vmware; or 'auto' for the sources of a boot.", valueName: "platform"))
     package var source: String?
     @Option(
         help: ArgumentHelp("With --source, the address of the metadata service.", valueName: "url"))
@@ -114,7 +115,7 @@ extension CommandContext {
 
     /// From a file, a URL or standard input.
     func userData(_ file: String) throws(CommandError) -> SourceData {
-        if DataSources.isURL(file) {
+        if SourceSettings.isURL(file) {
             return try withCommandError { () throws(Diagnostic) in
                 try DataSources(root: nil, patience: fetchTimeout, on: loop).download(file)
             }

@@ -4,8 +4,8 @@ internal import CloudConfig
 internal import ClusterModel
 package import ClusterQueries
 package import CommandBase
-internal import DataSources
 internal import Join
+internal import PlatformData
 internal import Provisioner
 
 package struct ProvisionNoun: ParsableCommand {

@@ -2,12 +2,12 @@ internal import Base
 internal import CZlib
 
 /// The encodings of `write_files` and of the user data.
-enum Encodings {
-    enum Failure: Error { case invalid, tooLarge }
-    enum Step { case base64, gzip }
+package enum Encodings {
+    package enum Failure: Error { case invalid, tooLarge }
+    package enum Step { case base64, gzip }
 
     /// The steps that undo an `encoding`; nil for an unknown one.
-    static func steps(of encoding: String) -> [Step]? {
+    package static func steps(of encoding: String) -> [Step]? {
         switch encoding.lowercased() {
         case "", "text/plain": []
         case "b64", "base64": [.base64]
@@ -17,7 +17,9 @@ enum Encodings {
         }
     }
 
-    static func decode(_ bytes: [UInt8], _ step: Step, limit: Int) throws(Failure) -> [UInt8] {
+    package static func decode(_ bytes: [UInt8], _ step: Step, limit: Int) throws(Failure)
+        -> [UInt8]
+    {
         switch step {
         case .base64:
             let digits = String(decoding: bytes.filter { $0 > 0x20 }, as: UTF8.self)

@@ -34,6 +34,7 @@ struct UserData {
         if text.starts(with: "#!".utf8) {
             return scripts.append(Script(bytes: text, line: line))
         }
+        try UserData.refuseTemplate(text, line: line)
         try UserData.checkHeader(text, line: line)
         try addCloudConfig(text, line: line)
     }
@@ -52,6 +53,7 @@ struct UserData {
         let body = UserData.withoutByteOrderMark(try UserData.decompressed(part.decodedBody()))
         remainingBytes -= body.count
         guard remainingBytes >= 0 else { throw UserData.tooLarge }
+        try UserData.refuseTemplate(body, line: part.bodyLine)
         switch part.type {
         case _ where body.allSatisfy { $0 <= 0x20 }: break
         case "text/cloud-config": try addCloudConfig(body, line: part.bodyLine)
@@ -143,6 +145,18 @@ struct UserData {
             return isLittleEndian ? unit.byteSwapped : unit
         }
         return String(validating: units, as: UTF16.self).map { Array($0.utf8) } ?? bytes
+    }
+
+    /// A text that only has the header of a template, and nothing to fill in, means what it says.
+    private static func refuseTemplate(_ text: [UInt8], line: Int) throws(Diagnostic) {
+        let first = text.drop { $0 <= 0x20 }.prefix { $0 != 0x0A }.filter { $0 > 0x20 }
+        guard String(decoding: first, as: UTF8.self).lowercased() == "##template:jinja",
+            ["{{", "{%", "{#"].contains(where: { text.contains(Array($0.utf8)) })
+        else { return }
+        throw Diagnostic(
+            .error, line: line,
+            "this is a Jinja template, which is not supported; fill it in, or use '$private_ipv4' and its siblings"
+        )
     }
 
     /// The header may follow blank lines, comments and `---`.

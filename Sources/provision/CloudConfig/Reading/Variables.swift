@@ -13,6 +13,8 @@ package struct Variables: Equatable, Sendable {
     }
 
     package private(set) var values: [Name: String] = [:]
+    /// The variables for which the platform has no address, so that they have the other kind.
+    private(set) var borrowed: [Name] = []
 
     /// Addresses for documentation, with which a text is validated away from its machine.
     package static let examples = Variables(addresses: ["192.0.2.1", "2001:db8::1"])
@@ -29,8 +31,11 @@ package struct Variables: Equatable, Sendable {
                 continue
             }
             // Behind a platform's NAT, the interfaces do not tell which address is public.
-            if metadata.keys.contains(where: { $0.isIPv4 == name.isIPv4 }) {
-                values[name] = metadata[name]
+            if let known = Name.allCases.first(where: {
+                $0.isIPv4 == name.isIPv4 && metadata[$0] != nil
+            }) {
+                values[name] = metadata[name] ?? metadata[known]
+                if metadata[name] == nil { borrowed.append(name) }
                 continue
             }
             let family = addresses.filter {

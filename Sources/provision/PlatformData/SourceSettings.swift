@@ -1,9 +1,8 @@
-package import Base
 package import CloudConfig
 
-/// A cloud with a metadata service.
+/// A cloud with a metadata service, or VMware with its guestinfo.
 package enum Platform: String, CaseIterable, Sendable {
-    case ec2, gce, openstack, azure, digitalocean, hetzner
+    case ec2, gce, openstack, azure, digitalocean, hetzner, vmware
 }
 
 /// Where to look for user data, beyond the local sources.
@@ -15,14 +14,26 @@ package struct SourceSettings: Equatable, Sendable {
     /// NoCloud: a directory or URL with `user-data` and `meta-data`.
     package var seed: String?
 
+    /// `network-config=enabled` or `disabled`.
+    private var networkChoice: Bool?
+
     package init() {}
+
+    /// Whether the platform's network settings apply. A machine that entered its cluster without them
+    /// keeps its network, because they could change the address by which the cluster knows it.
+    package func takesNetwork(hasTakenIt: Bool, isInCluster: Bool) -> Bool {
+        networkChoice ?? (hasTakenIt || !isInCluster)
+    }
 
     /// `dmi` returns a file of /sys/class/dmi/id, or an empty string.
     package mutating func detect(dmi: (String) -> String) {
         let (vendor, product, tag) = (
             dmi("sys_vendor"), dmi("product_name"), dmi("chassis_asset_tag")
         )
-        let openStack = ["OpenStack Nova", "OpenStack Compute"]
+        let openStack = [
+            "OpenStack Nova", "OpenStack Compute", "OpenTelekomCloud", "HUAWEICLOUD",
+            "SAP CCloud VM", "Samsung Cloud Platform",
+        ]
         platform =
             switch vendor {
             case "Amazon EC2": .ec2
@@ -32,6 +43,7 @@ package struct SourceSettings: Equatable, Sendable {
             case "DigitalOcean": .digitalocean
             case "Hetzner" where product == "vServer": .hetzner
             case _ where openStack.contains(product) || openStack.contains(tag): .openstack
+            case "VMware, Inc.": .vmware
             default: nil
             }
         seed = SourceSettings.seed(in: dmi("product_serial"))
@@ -48,6 +60,7 @@ package struct SourceSettings: Equatable, Sendable {
             case "martlet.metadata-url": baseURL = value
             case "martlet.platform":
                 platform = value == "none" ? nil : try SourceSettings.platform(named: value)
+            case "network-config": networkChoice = ["enabled": true, "disabled": false][value]
             case "ds": seed = SourceSettings.seed(in: word) ?? seed
             default: break
             }
@@ -55,6 +68,7 @@ package struct SourceSettings: Equatable, Sendable {
     }
 
     package static func platform(named name: String) throws(Diagnostic) -> Platform {
+        if name.lowercased() == "aws" { return .ec2 }
         if let platform = Platform(rawValue: name.lowercased()) { return platform }
         let known = Platform.allCases.map(\.rawValue).joined(separator: ", ")
         throw Diagnostic(.error, "unknown platform '\(name)'; the platforms are \(known)")
@@ -67,41 +81,5 @@ package struct SourceSettings: Equatable, Sendable {
             $0.hasPrefix("s=") || $0.hasPrefix("seedfrom=")
         }
         return seed.map { String($0.drop { $0 != "=" }.dropFirst()) }
-    }
-}
-
-/// What a platform says about a machine. It holds no secret.
-package struct Metadata: Equatable, Sendable {
-    package private(set) var hostName: String?
-    package private(set) var sshKeys: [String] = []
-    package private(set) var addresses: [Variables.Name: String] = [:]
-
-    /// Values that are not valid are left out.
-    package init(hostName: String?, sshKeys: [String], addresses: [Variables.Name: String?] = [:]) {
-        self.hostName = hostName.map { Names.short($0) }.flatMap { Names.isHostName($0) ? $0 : nil }
-        let lines = sshKeys.flatMap { $0.split(whereSeparator: \.isNewline) }.map(String.init)
-        self.sshKeys = Array(lines.filter(Names.isSSHKey).prefix(Limits.keys))
-        self.addresses = addresses.compactMapValues { $0 }.filter { Names.isAddress($0.value) }
-    }
-
-    package var json: JSON {
-        let known = Variables.Name.allCases.compactMap { name in
-            addresses[name].map { JSON.Member(name.rawValue, .string($0)) }
-        }
-        return .object(
-            [
-                .init("version", .integer(1)),
-                .init("hostname", hostName.map(JSON.string) ?? .null),
-                .init("ssh_keys", .array(sshKeys.map(JSON.string))),
-            ] + known)
-    }
-
-    package init(_ json: JSON) {
-        self.init(
-            hostName: json["hostname"]?.text,
-            sshKeys: json["ssh_keys"]?.items?.compactMap(\.text) ?? [],
-            addresses: Dictionary(
-                uniqueKeysWithValues: Variables.Name.allCases.map { ($0, json[$0.rawValue]?.text) })
-        )
     }
 }
