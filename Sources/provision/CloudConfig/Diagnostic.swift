@@ -31,7 +31,7 @@ package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
 }
 
 /// A value as a diagnostic shows it.
-func quoted(_ value: String) -> String {
+package func quoted(_ value: String) -> String {
     let text = value.contains("://") ? URLText.redacted(value) : value
     let shown = text.unicodeScalars.prefix(Limits.quotedValue)
     return "'\(Substring(shown))\(shown.endIndex < text.endIndex ? "…" : "")'"

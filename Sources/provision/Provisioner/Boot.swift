@@ -3,6 +3,7 @@ internal import CloudConfig
 internal import Daemon
 internal import DataSources
 internal import EventLoop
+internal import PlatformData
 
 /// Provisioning at boot: performs the steps of `BootSequence`.
 extension Provisioner {
@@ -109,6 +110,7 @@ extension Provisioner {
 
     private func examine(_ source: SourceData) throws(Diagnostic) -> BootSequence.Event {
         addKeys(of: source.metadata)
+        adoptNetwork(of: source, .boot)
         try adopt(source.metadata)
         guard let text = source.text else { return .done }
         return .foundUserData(isNew: try records.text(.boot) != text)

@@ -150,6 +150,12 @@ final class FileTree {
         }
     }
 
+    func differing(among entries: [Plan.Entry]) throws(Diagnostic) -> [Plan.Entry] {
+        var writes: [Plan.Entry] = []
+        for entry in entries where try differs(entry) { writes.append(entry) }
+        return writes
+    }
+
     private func matches(_ entry: Plan.Entry, _ place: Location) throws(FileError) -> Bool {
         guard let info = place.info else { return [.noMask, .absent].contains(entry.content) }
         let isOwned =

@@ -1,5 +1,6 @@
 internal import CloudConfig
 internal import DataSources
+internal import PlatformData
 
 /// The SSH keys that need more than the plan.
 extension Provisioner {
@@ -7,13 +8,13 @@ extension Provisioner {
     func addKeys(of text: [UInt8]) throws(Diagnostic) {
         let draft = Reading(text, variables: variables).draft
         let keys = SSHKeyPlan(draft, for: try addingFiles(of: draft, to: facts()), onlyAdding: true)
-        let writes = try differing(keys.entries)
+        let writes = try tree.differing(among: keys.entries)
         if writes.contains(where: { !$0.bytes.isEmpty }) { try write(writes) }
     }
 
     /// Installs new keys of the platform at once, whatever becomes of the user data.
     func addKeys(of new: Metadata?) {
-        guard let new, new.sshKeys != metadata?.sshKeys else { return }
+        guard let new = new?.replacing(metadata), new.sshKeys != metadata?.sshKeys else { return }
         metadata = new
         do throws(Diagnostic) {
             try addKeys(of: Provisioner.emptyText)
@@ -28,20 +29,15 @@ extension Provisioner {
         let keys = SSHKeyPlan(config, for: try addingFiles(of: config, to: facts()))
         // `write_files` takes precedence.
         let written = Set(config.files.filter { !$0.appends }.map(\.path))
-        try write(differing(keys.entries.filter { !written.contains($0.path) }))
-    }
-
-    private func differing(_ entries: [Plan.Entry]) throws(Diagnostic) -> [Plan.Entry] {
-        var writes: [Plan.Entry] = []
-        for entry in entries where try tree.differs(entry) { writes.append(entry) }
-        return writes
+        try write(tree.differing(among: keys.entries.filter { !written.contains($0.path) }))
     }
 
     /// A user whose keys cannot be fetched keeps those that were imported before.
     func fetchKeys(of users: [CloudConfig.User]) {
         for user in users where !user.keyURLs.isEmpty {
             do throws(Diagnostic) {
-                let sources = try DataSources(root: nil, patience: Limits.keyImport, on: loop)
+                var sources = try DataSources(root: nil, patience: Limits.keyImport, on: loop)
+                sources.report = { [self] in if $0.kind == .warning { outcome.note([$0]) } }
                 var keys: [String] = []
                 for url in user.keyURLs { keys += try sources.sshKeys(at: url) }
                 importedKeys[user.name] = keys
