@@ -18,7 +18,7 @@ extension Provisioner {
         do throws(Diagnostic) {
             try checkPrivileges()
             let sources = try DataSources(root: nil, patience: Limits.laterFetch, on: loop)
-            let isInCluster = try tree.exists(Paths.clusterSettings) || !stores().isEmpty
+            let isInCluster = try !stores().isEmpty || tree.exists(Paths.clusterSettings)
             let marker = Provisioner.networkMarker
             guard
                 sources.settings.takesNetwork(

@@ -55,7 +55,7 @@ package struct MetadataService {
     }
 
     /// A document that every machine of the platform has.
-    func document(_ path: String) throws(Diagnostic) -> [UInt8] {
+    package func document(_ path: String) throws(Diagnostic) -> [UInt8] {
         guard let bytes = try request(path) else {
             throw Diagnostic(
                 .error, "cannot fetch '\(URLText.redacted(baseURL + path))': HTTP status 404")
