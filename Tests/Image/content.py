@@ -123,6 +123,10 @@ def test_bad_arguments_are_refused(image):
     for words, code, message in [
         (["image", "--version", "1/2"], 2, "invalid version"),
         (["image", "--version"], 2, "needs a value"),
+        (["image", "--version", "~1"], 2, "invalid version"),
+        (["image", "--version", "1.10~rc1", "--kernel", "none"], 2, "invalid kernel"),
+        (["image", "--platform", "ec2"], 2, "use one of aws, gce"),
+        (["image", "--platform"], 2, "invalid platform"),
         (["image", "--overlay", image.disk], 2, "is not a folder"),
         (["package", "--fast"], 2, "unknown argument"),
         (["vm", "up", "0"], 2, "invalid number"),
