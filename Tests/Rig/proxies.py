@@ -34,8 +34,9 @@ def start():
     pem = self_signed(FOLDER / "outside.pem", "DNS:*.outside.test")
     rig("spawn", sys.executable, proxy_server.__file__, BRIDGE, "3128", pem, LOG)
     until("the proxy listens", LOG.exists)
-    # The API is running when the settings arrive.
+    # A client keeps the API running while the settings arrive.
     output("systemctl", "start", "docker.socket")
+    output("systemd-run", *DOCKER_API, "http://localhost/events")
     assert output(*DOCKER_API, "http://localhost/_ping") == "OK"
     config = save("proxy.yaml", CONFIG + f"ca_certs: {{trusted: [{json.dumps(pem.read_text())}]}}\n")
     martlet("provision", "apply", config, "--machines", "all", "--soak", "1s")
@@ -49,7 +50,8 @@ def has_requested(client):
 def test_provisioning_uses_the_proxy_except_for_metadata():
     start()
     assert "platform@example.org" in output("cat", "/home/deploy/.ssh/authorized_keys") and has_requested("runcmd")
-    assert "valid" in output("martlet", "provision", "validate", "https://config.outside.test/user-data")
+    output("martlet", "provision", "validate", "https://config.outside.test/user-data")
+    assert has_requested("config")
     plan = f"martlet provision plan --source ec2 --metadata-url http://{BRIDGE}:3129"
     assert "platform@example.org" in output("bash", "-lc", plan)
 
