@@ -68,6 +68,7 @@ import Testing
             ("write_files: [{path: /a, permissions: 420}]", "not as decimal"),
             ("coreos: {units: [{name: a.service, enable: on, content: x}]}", "no [Install]"),
             ("coreos: {units: [{name: a.network, command: start}]}", "do not apply"),
+            ("coreos: {units: [{name: static.network, content: x}]}", "'10-static.network'"),
             ("coreos: {units: [{name: a.timer}, {name: a.timer}]}", "merged"),
             ("coreos: {units: [{name: a.service, drop-ins: [{content: a}]}]}", "without 'name'"),
             ("mounts: [[sdb, /mnt/b, btrfs]]", "cannot mount the type 'btrfs'"),

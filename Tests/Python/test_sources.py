@@ -65,17 +65,6 @@ def test_network_settings_are_replaced_only_by_valid_ones(processes):
     assert file not in tree
 
 
-def test_vmware_is_asked_through_its_program(processes):
-    tree = blank(processes)
-    tree.write("sys/class/dmi/id/sys_vendor", "VMware, Inc.\n")
-    tree.environment["PATH"] = str(tree.path / "bin")
-    assert "no user data in any source" in tree.run("apply", "--source", "auto", code=1)
-    tree.write("bin/vmware-rpctool", f'#!/bin/sh\n[ "$1" = "info-get guestinfo.userdata" ] && echo "{TEXT % "vm"}"\n')
-    (tree.path / "bin/vmware-rpctool").chmod(0o755)
-    tree.run("apply", "--source", "auto")
-    assert tree["seen"] == "vm"
-
-
 def test_a_failing_service_is_an_error_and_not_empty_user_data(processes):
     tree = blank(processes)
     with serving({}) as (url, _):

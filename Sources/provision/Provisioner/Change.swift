@@ -34,6 +34,7 @@ extension Provisioner {
         let plan = change.plan
         change.diagnostics =
             reading.diagnostics + plan.diagnostics + notes(config, plan, accounts, mode)
+        change.diagnostics += variables.warnings(about: validated.usedVariables)
         if !change.isRestoring, accounts.isKnown {
             change.accounts = AccountChange.needed(
                 for: config.users, accounts, createsHomes: isLive)

@@ -147,13 +147,6 @@ struct Reader {
 
     mutating func substituted(_ written: String, line: Int) -> String {
         let (text, used) = variables.substitute(in: written)
-        for variable in used
-        where variables.borrowed.contains(variable) && !usedVariables.contains(variable) {
-            warning(
-                line,
-                "the platform has no address for '$\(variable.rawValue)', so the "
-                    + "\(variable.isPrivate ? "public" : "private") one is used")
-        }
         for variable in used where address(variable) == nil && omitted?.kind != .error {
             let place = position(of: variable, from: line)
             error(

@@ -89,6 +89,12 @@ extension Reader {
             if unit.command != nil || unit.isEnabled {
                 warning(line, "'command' and 'enable' do not apply to the network file \(name)")
             }
+            if unit.isShadowed {
+                warning(
+                    line,
+                    "on the image, \(name) has no effect on a network card, because '90-dhcp.network' comes first; name it '10-\(unit.name)'"
+                )
+            }
             (unit.command, unit.isEnabled) = (nil, false)
         } else if unit.isMasked == true, isStarted || unit.isEnabled {
             error(line, "\(name) is masked, so it cannot be started or enabled")
@@ -106,6 +112,11 @@ extension Reader {
 }
 
 extension CloudConfig.Unit {
+    /// systemd-networkd uses the first file that matches, in the order of their names.
+    fileprivate var isShadowed: Bool {
+        content != nil && name.hasSuffix(".network") && name > "90-dhcp.network"
+    }
+
     fileprivate var lacksInstallSection: Bool {
         guard let content else { return false }
         return !([content] + dropIns.map(\.content)).contains { $0.contains("[Install]") }

@@ -14,7 +14,7 @@ package struct Variables: Equatable, Sendable {
 
     package private(set) var values: [Name: String] = [:]
     /// The variables for which the platform has no address, so that they have the other kind.
-    private(set) var borrowed: [Name] = []
+    private var borrowed: [Name] = []
 
     /// Addresses for documentation, with which a text is validated away from its machine.
     package static let examples = Variables(addresses: ["192.0.2.1", "2001:db8::1"])
@@ -43,6 +43,15 @@ package struct Variables: Equatable, Sendable {
             }
             values[name] =
                 family.first { Variables.isPrivate($0) == name.isPrivate } ?? family.first
+        }
+    }
+
+    package func warnings(about used: [Name]) -> [Diagnostic] {
+        used.filter(borrowed.contains).map { name in
+            let other = name.isPrivate ? "public" : "private"
+            return Diagnostic(
+                .warning,
+                "the platform has no address for '$\(name.rawValue)', so the \(other) one is used")
         }
     }
 
