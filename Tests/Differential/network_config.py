@@ -21,6 +21,12 @@ DEBIAN = pathlib.Path(os.environ["CLOUD_INIT_ROOT"])
 # Each side has its own defaults for these, or needs them only for its way to name and await links.
 DEFAULTS = {"RequiredForOnline", "LinkLocalAddressing", "ConfigureWithoutCarrier", "ClientIdentifier", "UseDomains",
             "UseMTU", "UseHostname", "RouteMetric"}
+ONLY_OURS = {
+    # A bond or a bridge takes the address of its first port.
+    "bond-1.yaml": {("bond0", ("MACAddress", "bc:24:11:00:00:01")), ("br0", ("MACAddress", "bc:24:11:00:00:03"))},
+    # Global name servers also serve a link with DHCP, and SLAAC must go on when containers turn forwarding on.
+    "openstack.json": {("bc:24:11:00:00:01", ("DNS", "192.0.2.53")), ("bc:24:11:00:00:01", ("IPv6AcceptRA", "yes"))},
+}
 
 
 def sections(file):
@@ -86,6 +92,7 @@ def test_the_same_input_means_the_same_network(processes):
     for case in sorted(CASES.iterdir()):
         own, theirs = ours(processes, case), debians(case)
         assert theirs, case
+        theirs |= ONLY_OURS.get(case.name, set())
         differences += [f"{case.name}: only Debian has {item}" for item in theirs - own]
         differences += [f"{case.name}: only Martlet has {item}" for item in own - theirs]
     assert not differences, "\n".join(sorted(differences))

@@ -89,7 +89,7 @@ package struct NetworkdFiles: Equatable, Sendable {
     }
 
     private func addressing(_ link: Link) -> [String] {
-        guard link.isAddressed else { return ["LinkLocalAddressing=no", "IPv6AcceptRA=no"] }
+        guard link.isAddressed else { return ["LinkLocalAddressing=no"] }
         var lines = [
             "DHCP=\(link.dhcp4 ? (link.dhcp6 ? "yes" : "ipv4") : (link.dhcp6 ? "ipv6" : "no"))"
         ]
@@ -121,7 +121,7 @@ package struct NetworkdFiles: Equatable, Sendable {
         var lines =
             line("Destination", route.destination?.text) + line("Gateway", route.gateway?.text)
         // The kernel refuses a gateway outside the link's subnets, as beside a /32 address.
-        if let gateway = route.gateway, !link.reaches(gateway), !gateway.text.hasPrefix("fe80:"),
+        if let gateway = route.gateway, !link.reaches(gateway),
             !(gateway.isIPv4 ? link.dhcp4 : link.dhcp6)
         {
             lines.append("GatewayOnLink=yes")
