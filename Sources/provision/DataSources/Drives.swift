@@ -17,7 +17,7 @@ extension DataSources {
 
     func fromDrives() throws(Diagnostic) -> SourceData? {
         guard seesHardware, root.isEmpty else { return nil }
-        if drive("cidata") ?? drive("config-2") == nil { awaitDevices() }
+        try awaitDevices { drive("cidata") ?? drive("config-2") != nil }
         if let device = drive("cidata") {
             return try mounted(device) { (directory) throws(Diagnostic) in
                 try SourceData(noCloud: device, file: files(in: directory))
@@ -37,7 +37,7 @@ extension DataSources {
     func azureCustomData() throws(Diagnostic) -> [UInt8]? {
         let (device, path) = ("/dev/sr0", DataSources.customDataFile)
         guard seesHardware, root.isEmpty else { return try read(path) }
-        awaitDevices()
+        try awaitDevices { DataSources.exists(device) }
         // A drive without a disc cannot be opened.
         guard (try? FileDescriptor(opening: device, O_RDONLY)) != nil else { return try read(path) }
         let environment = try mounted(device, as: "udf,iso9660") { (directory) throws(Diagnostic) in
@@ -54,10 +54,12 @@ extension DataSources {
         return data
     }
 
-    /// The wait also fails for a slow device that is not ours, so its result is ignored.
-    func awaitDevices() {
-        guard DataSources.exists("/run/udev/control") else { return }
-        _ = Subprocess(["udevadm", "settle", "--timeout=\(Limits.deviceSeconds)"], on: loop)
+    /// A drive that udev has not examined yet must not count as absent: the machine would found a
+    /// cluster of its own.
+    func awaitDevices(unless isFound: () -> Bool) throws(Diagnostic) {
+        guard !isFound(), DataSources.exists("/run/udev/control") else { return }
+        let wait = Subprocess(["udevadm", "settle", "--timeout=\(Limits.deviceSeconds)"], on: loop)
+        if !isFound() { try wait.check("look for a drive with user data") }
     }
 
     /// Some tools write vfat labels in capitals.
@@ -71,7 +73,7 @@ extension DataSources {
     }
 
     private func mounted<Value>(
-        _ device: String, as types: String = "vfat,iso9660,ext4",
+        _ device: String, as types: String = "iso9660,vfat,ext4",
         _ body: (String) throws(Diagnostic) -> Value
     ) throws(Diagnostic) -> Value {
         // Only root can enter the parent; on vfat every file is readable by all.

@@ -40,7 +40,8 @@ extension DataSources {
     /// The network cards, in the order in which the kernel found them. A directory tree has none.
     package func cards() throws(Diagnostic) -> [NetworkCard] {
         guard root.isEmpty else { return [] }
-        awaitDevices()
+        // A card that comes later is still matched by its file.
+        try? awaitDevices { false }
         let listing = Subprocess(["ip", "-json", "-details", "link"], on: loop)
         try listing.check("list the network cards")
         let links = (try? JSON(parsing: Array(listing.output.utf8)))?.items ?? []
