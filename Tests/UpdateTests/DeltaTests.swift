@@ -92,7 +92,9 @@ import Testing
 
     @Test func versionsAreOrdered() {
         let versions = [
-            "0.9", "1~rc1", "1", "1-1", "1.2", "1.10~a", "1.10~b", "1.10", "1.10.1", "2", "10",
+            "0.9", "1-beta", "1~rc1", "1-rc2", "1-rc10", "1", "1-1", "1.2", "1.10~a", "1.10~b",
+            "1.10", "1.10.1", "2", "10",
+            "4300.0.0-rc.1", "4300.0.0-rc.2", "4300.0.0", "4300.0.1-rc1",
             "99999999999999999999999",
         ]
         for (lower, higher) in zip(versions, versions.dropFirst()) {

@@ -1,9 +1,10 @@
-/// The order of versions, as `systemd-analyze compare-versions` has it for the usual forms: runs of
-/// digits compare as numbers, and `~` marks a pre-release. 1.9 < 1.10~rc1 < 1.10 < 1.10-1 < 1.10.1.
+/// The order of versions. Runs of digits compare as numbers. A pre-release is marked by `~`, as in
+/// Debian, or by `-` before a letter, as in semantic versions. A `-` before a digit begins a revision.
+/// 1.9 < 1.10~rc1 < 1.10-rc2 < 1.10 < 1.10-1 < 1.10.1.
 package struct ReleaseVersion: Comparable, Sendable {
     /// The cases are in ascending order.
     private enum Token: Comparable, Sendable {
-        case tilde
+        case preRelease
         case end
         case dash
         case dot
@@ -21,8 +22,8 @@ package struct ReleaseVersion: Comparable, Sendable {
                 first.isNumber ? rest.prefix(while: \.isNumber) : rest.prefix(while: \.isLetter)
             rest = rest.dropFirst(max(1, run.count))
             switch first {
-            case "~": tokens.append(.tilde)
-            case "-": tokens.append(.dash)
+            case "~": tokens.append(.preRelease)
+            case "-": tokens.append(rest.first?.isLetter == true ? .preRelease : .dash)
             case ".": tokens.append(.dot)
             case _ where first.isNumber:
                 let digits = run.drop { $0 == "0" }

@@ -21,7 +21,9 @@ package enum DashboardAction: Equatable, Sendable {
     package static func isFileName(_ name: String) -> Bool {
         (1...128).contains(name.utf8.count) && name.first != "." && name.first != "-"
             && !name.hasSuffix(".new")
-            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-+".contains($0)) }
+            && name.allSatisfy {
+                $0.isASCII && ($0.isLetter || $0.isNumber || "._-+~".contains($0))
+            }
     }
 
     /// `files` are the uploaded ones, in `folder`.

@@ -29,7 +29,7 @@ struct Uploads {
         throws(Refusal)
     {
         guard DashboardAction.isFileName(name) else {
-            throw Refusal(400, "a file name has up to 128 letters, digits and '._-+'")
+            throw Refusal(400, "a file name has up to 128 letters, digits and '._-+~'")
         }
         guard (1...Limits.upload).contains(total), offset >= 0, offset <= total - bytes.count else {
             throw Refusal(
