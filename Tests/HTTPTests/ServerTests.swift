@@ -191,6 +191,26 @@ private final class Caller {
         #expect(caller.text.contains("second"))
     }
 
+    @Test(arguments: [("GET", "1.1", "abcde"), ("GET", "1.0", "abcde"), ("HEAD", "1.1", "")])
+    func aStreamOfKnownLengthHasNoChunksAndKeepsTheConnection(
+        method: String, version: String, body: String
+    ) throws {
+        let test = try TestServer { exchange in
+            exchange.begin(200, [], length: 5)
+            for part in ["abc", "de"] { exchange.send(Array(part.utf8)) }
+            exchange.end()
+        }
+        let requests = ["keep-alive", "close"].map {
+            "\(method) / HTTP/\(version)\r\nHost: x\r\nConnection: \($0)\r\n\r\n"
+        }
+        let responses = try test.answer(requests.joined()).split(separator: "HTTP/1.1 200 OK")
+        #expect(responses.count == 2)
+        for response in responses {
+            #expect(response.contains("Content-Length: 5\r\n") && !response.contains("chunked"))
+            #expect(response.hasSuffix("\r\n\r\n" + body))
+        }
+    }
+
     @Test func whoLeavesIsNoticed() throws {
         var held: [Exchange] = []
         var left = 0
