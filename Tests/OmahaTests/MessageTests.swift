@@ -34,6 +34,16 @@ import Testing
             ])
     }
 
+    @Test(arguments: [
+        ("1", String?.some("1.0.0")), ("2026.01", "2026.1.0"), ("1.10~rc1", "1.10.0-rc1"),
+        ("1.2.3", nil), ("1.2.3.4", nil), ("v1", nil), ("1..2", nil), ("", nil),
+    ])
+    func aVersionThatNebraskaRefusesIsCompleted(version: String, semantic: String?) {
+        let refusal = OmahaResponse.refused(Nebraska.registrationFailed)
+        #expect(Nebraska.retryVersion(for: version, after: refusal) == semantic)
+        #expect(Nebraska.retryVersion(for: version, after: .noUpdate(reason: "")) == nil)
+    }
+
     @Test func markupStaysText() throws {
         let request = OmahaRequest(
             appID: "\"><x y='", machineID: "&amp;", alias: "a\nb", version: "<!--", track: "]]>")

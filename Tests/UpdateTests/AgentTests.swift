@@ -54,6 +54,15 @@ import Wire
                     ["1", ""].map { Candidate(version: version, baseVersion: $0, urls: ["u"]) }))
         }
 
+        /// Answers a check with one of Nebraska's statuses. `kept` is the version of its last offer.
+        mutating func refuse(_ status: String, kept: String? = nil) throws {
+            let file = OmahaOffer.Package(name: "f", size: 1, sha256: "")
+            let offer = kept.map {
+                OmahaResponse.update(OmahaOffer(version: $0, codebases: ["u"], packages: [file]))
+            }
+            #expect(try answer(.init(.refused(status), running: "1", kept: offer)) == .check)
+        }
+
         mutating func stage() throws {
             try offer()
             view.bundles = [Self.bundle]
@@ -112,6 +121,55 @@ import Wire
         var machine = Harness(journal: UpdateJournal(rejected: ["2"], failure: failure))
         try machine.offer()
         #expect(machine.agent.next(machine.view) == .report(.fellBack))
+    }
+
+    @Test func anInterruptedUpdateContinuesWithTheKeptOffer() throws {
+        var machine = Harness()
+        try machine.refuse(Nebraska.inProgress, kept: "2")
+        #expect(machine.agent.next(machine.view) == .report(.downloadStarted))
+        #expect(machine.next() == .download(Candidate(version: "2", urls: ["u/f"]), peers: []))
+    }
+
+    @Test(arguments: ["2", nil]) func anUpdateStaysInProgressUntilItsReboot(kept: String?) throws {
+        var machine = Harness { $0.strategy = .off }
+        try machine.stage()
+        machine.agent.checkNow()
+        try machine.refuse(Nebraska.inProgress, kept: kept)
+        #expect(machine.agent.next(machine.view) == nil && machine.agent.checkFailure == nil)
+    }
+
+    @Test(arguments: [
+        (String?.some("1"), OmahaEvent.rebooted), ("2", .fellBack), ("3", .abandoned),
+        (nil, .abandoned),
+    ])
+    func theEndOfAnUpdateIsReportedIfTheServerMissedIt(kept: String?, event: OmahaEvent) throws {
+        let failure = UpdateFailure(version: "2", booted: true)
+        var machine = Harness(journal: UpdateJournal(rejected: ["2", "3"], failure: failure))
+        try machine.refuse(Nebraska.inProgress, kept: kept)
+        #expect(machine.agent.next(machine.view) == .report(event))
+        try machine.refuse(Nebraska.inProgress, kept: kept)
+        #expect(machine.next() == nil && machine.agent.checkFailure != nil, "it asks only twice")
+    }
+
+    @Test(arguments: [
+        ("error-updatesDisabled", "no update: the group's updates are disabled"),
+        ("error-maxUpdatesPerPeriodLimitReached", "no update: the group has reached"),
+        ("error-maxConcurrentUpdatesLimitReached", "no update: the group has reached"),
+        ("error-maxTimedOutUpdatesLimitReached", "no update: too many"),
+        ("error-instanceRegistrationFailed", "versions such as 1.2.3"),
+        ("error-other", "failed: the server answered 'error-other'"),
+    ])
+    func aPostponementIsNoFailure(status: String, text: String) throws {
+        var machine = Harness()
+        try machine.refuse(status)
+        #expect(machine.agent.lastCheck.contains(text))
+        #expect((machine.agent.checkFailure == nil) == text.hasPrefix("no update"))
+    }
+
+    @Test func aReleaseIsAboveTheFloorOfItsCandidate() throws {
+        var machine = Harness(journal: UpdateJournal(floor: "2-rc1"))
+        try machine.stage()
+        #expect(machine.agent.journal.pending?.version == "2")
     }
 
     @Test func aReleaseThatFailedOnAPeerIsWithdrawn() throws {

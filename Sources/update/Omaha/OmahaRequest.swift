@@ -2,9 +2,13 @@
 package struct OmahaEvent: Equatable, Sendable {
     package static let downloadStarted = OmahaEvent(type: 13, result: 1)
     package static let downloadFinished = OmahaEvent(type: 14, result: 1)
-    package static let installed = OmahaEvent(type: 3, result: 1)
+    package static let installed = OmahaEvent(type: 800, result: 1)
+    /// What update_engine and earlier releases of Martlet send for `installed`. From any application
+    /// but Flatcar, Nebraska takes it for the end of the update.
+    package static let applied = OmahaEvent(type: 3, result: 1)
     package static let rebooted = OmahaEvent(type: 3, result: 2)
     /// With update_engine's codes.
+    package static let abandoned = OmahaEvent(type: 3, result: 0, errorCode: 1)
     package static let downloadFailed = OmahaEvent(type: 3, result: 0, errorCode: 9)
     package static let installFailed = OmahaEvent(type: 3, result: 0, errorCode: 12)
     package static let fellBack = OmahaEvent(type: 3, result: 0, errorCode: 44)

@@ -95,7 +95,7 @@ extension OmahaOffer {
                 "package",
                 [
                     "name": $0.name, "hash_sha256": $0.sha256, "size": "\($0.size)",
-                    "required": "\($0.baseVersion.isEmpty)",
+                    "required": "\($0 == packages.first)",
                     "_base": $0.baseVersion.isEmpty ? nil : $0.baseVersion,
                 ])
         }

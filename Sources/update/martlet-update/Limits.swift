@@ -63,6 +63,7 @@ enum Paths {
     static let storeSocket = "/run/martlet/store.sock"
     static let failure = "/var/lib/martlet/update/failure.json"
     static let journal = "/var/lib/martlet/update/journal"
+    static let offer = "/var/lib/martlet/update/offer"
     static let progress = "/var/lib/martlet/update/progress"
     static let cache = "/var/lib/martlet/update/bundles"
     static let loader = esp + "/EFI/BOOT/BOOTX64.EFI"

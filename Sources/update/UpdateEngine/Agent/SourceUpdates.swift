@@ -24,17 +24,22 @@ extension UpdateAgent {
 
     private func objection(to version: String, _ view: MachineView) -> String? {
         if version == view.table.runningRelease || version == view.staged { return nil }
-        if ReleaseVersion(version) < ReleaseVersion(floor(view)) {
-            return "it is older than version \(floor(view))"
-        }
-        if journal.rejected.contains(version) { return "it failed here or was rolled back" }
-        if let peer = failedPeer(version, view) { return "it failed on '\(peer)'" }
+        if let reason = refusal(of: version, view) { return reason }
         if !journal.hold.isEmpty { return "the machine is on hold" }
         if view.cluster?.activeRollout != nil { return "a rollout is in progress" }
         if let staged = view.staged, journal.pending?.origin != .source {
             return "version \(staged) waits for its reboot"
         }
         return nil
+    }
+
+    /// The objections that waiting does not end.
+    private func refusal(of version: String, _ view: MachineView) -> String? {
+        if ReleaseVersion(version) < ReleaseVersion(floor(view)) {
+            return "it is older than version \(floor(view))"
+        }
+        if journal.rejected.contains(version) { return "it failed here or was rolled back" }
+        return failedPeer(version, view).map { "it failed on '\($0)'" }
     }
 
     /// So that a bad release stops at the first machine even if the source never hears of it.
@@ -45,38 +50,74 @@ extension UpdateAgent {
     }
 
     mutating func finishCheck(_ outcome: Outcome, _ view: MachineView) {
-        let time = UTC.text(seconds: view.time)
-        let previous = offer.first?.version
+        let isRepeated = exchange(&hasEndedUpdate, with: false)
         if failed.attempt == 0 { failed.bundles = [] }
         checkFailure = nil
         switch outcome {
-        case .failed(let reason), .unavailable(let reason):
-            checkFailure = reason
-            lastCheck = "\(time): failed: \(reason)"
-            journal.note("cannot check for updates: \(reason)", at: view.time)
-            return backOff(view)
-        case .offered(let candidates):
-            offer = candidates
-            let version = candidates[0].version
-            // The first report is sent early in a boot, and is often lost.
-            if journal.failure?.booted == true, journal.failure?.version == version {
-                report(.fellBack, for: .source)
+        case .failed(let reason), .unavailable(let reason): return failCheck(reason, view)
+        case .offered(let candidates): accept(candidates, view)
+        case .inProgress(let kept):
+            if let event = ending(of: kept.first?.version ?? view.staged, view) {
+                return endUpdate(with: event, isRepeated: isRepeated, view)
             }
-            let isCurrent = version == view.table.runningRelease
-            lastCheck = "\(time): " + (isCurrent ? "up to date" : "version \(version) is available")
-            if version != previous, !isCurrent, version != view.staged,
-                objection(to: version, view) == nil
-            {
-                report(.downloadStarted, for: .source)
-            }
+            accept(kept.isEmpty ? [Candidate(version: view.staged!)] : kept, view)
         case .noUpdate(let reason):
             offer = []
-            lastCheck =
-                "\(time): no update" + (reason.isEmpty ? "" : ": \(reason.prefix(Limits.reason))")
+            noteCheck(
+                "no update" + (reason.isEmpty ? "" : ": \(reason.prefix(Limits.reason))"), view)
         case .done, .surveyed: preconditionFailure("a check has an answer")
         }
         if offer.first?.version != journal.failure?.version || offer.isEmpty { sourceFailures = 0 }
         nextCheck = view.now + jittered(policy.checkInterval, percent: 10)
+    }
+
+    private mutating func accept(_ candidates: [Candidate], _ view: MachineView) {
+        let (previous, version) = (offer.first?.version, candidates[0].version)
+        offer = candidates
+        // The first report is sent early in a boot, and is often lost.
+        if hasFallenBack(from: version), version != view.staged { report(.fellBack, for: .source) }
+        let isCurrent = version == view.table.runningRelease
+        noteCheck(isCurrent ? "up to date" : "version \(version) is available", view)
+        if version != previous, !isCurrent, version != view.staged,
+            objection(to: version, view) == nil
+        {
+            report(.downloadStarted, for: .source)
+        }
+    }
+
+    private func hasFallenBack(from version: String) -> Bool {
+        journal.failure?.booted == true && journal.failure?.version == version
+    }
+
+    /// The event that the server has missed, or nil if the update can go on. An interruption is not
+    /// reported, because Nebraska disables a group's updates when its first attempt fails.
+    private func ending(of version: String?, _ view: MachineView) -> OmahaEvent? {
+        guard let version else { return .abandoned }
+        if version == view.staged { return nil }
+        if ReleaseVersion(version) <= ReleaseVersion(view.table.runningRelease) { return .rebooted }
+        if hasFallenBack(from: version) { return .fellBack }
+        return refusal(of: version, view) == nil ? nil : .abandoned
+    }
+
+    /// The check stays due, so that it is repeated once after the report.
+    private mutating func endUpdate(with event: OmahaEvent, isRepeated: Bool, _ view: MachineView) {
+        offer = []
+        guard !isRepeated else {
+            return failCheck("the server still counts an earlier update as in progress", view)
+        }
+        report(event, for: .source)
+        hasEndedUpdate = true
+    }
+
+    private mutating func failCheck(_ reason: String, _ view: MachineView) {
+        checkFailure = reason
+        noteCheck("failed: \(reason)", view)
+        journal.note("cannot check for updates: \(reason)", at: view.time)
+        backOff(view)
+    }
+
+    private mutating func noteCheck(_ result: String, _ view: MachineView) {
+        lastCheck = "\(UTC.text(seconds: view.time)): \(result)"
     }
 
     mutating func backOff(_ view: MachineView) {

@@ -29,6 +29,9 @@ package struct UpdateAgent: Sendable {
         case done
         /// Of a check: the bundles of the offered version, the smallest first.
         case offered([Candidate])
+        /// Of a check: the server answers nothing else until an event ends the update that it granted.
+        /// These are the bundles of its last offer, or none if that is lost.
+        case inProgress([Candidate])
         case noUpdate(reason: String)
         case surveyed(RebootSurvey)
         /// The network or another machine failed, and may recover.
@@ -53,6 +56,8 @@ package struct UpdateAgent: Sendable {
     /// What was pending before the current installation. It is still staged if that is refused.
     var replaced: PendingUpdate?
     var reports: [OmahaEvent] = []
+    /// Whether the last check made this machine report the end of an update.
+    var hasEndedUpdate = false
     /// What the last action found out; valid for one call of `next`.
     var survey: RebootSurvey?
     var isHealthy = false
@@ -70,6 +75,7 @@ package struct UpdateAgent: Sendable {
         self.policy = policy
         self.journal = journal
         generator = SeededGenerator(seed: seed, name: "update")
+        self.journal.redact()
         let limit = isInterrupted ? 1 : min(Limits.firstCheck, policy.checkInterval).nanoseconds
         if policy.hasSource { nextCheck = now + Instant.Span(nanoseconds: generator.below(limit)) }
     }
@@ -88,7 +94,7 @@ package struct UpdateAgent: Sendable {
         guard diagnosisEnd == nil else { return diagnose(view) }
         guard view.now >= delay.until else {
             progress = delay.reason
-            return dueCheck(view)
+            return reports.first.map(Action.report) ?? dueCheck(view)
         }
         let reboot = rebootOrder(view)
         if let event = reports.first { return .report(event) }

@@ -21,19 +21,29 @@ struct ReleaseSource: Sendable {
     func check(on disk: BootDisk) -> UpdateAgent.Outcome {
         do {
             guard case .omaha = kind else { return .offered(try readHeader(on: disk)) }
-            switch try send(nil, from: disk.runningRelease) {
-            case .update(let offer):
-                return .offered(try Self.candidates(offer, from: disk.runningRelease))
-            case .noUpdate(let reason): return .noUpdate(reason: reason)
-            case .acknowledged: throw UpdateError.failed("the response has no <updatecheck>")
-            case .refused(let status): throw UpdateError.failed("the server answered '\(status)'")
+            let running = disk.runningRelease
+            var response = try send(nil, from: running)
+            if let version = Nebraska.retryVersion(for: running, after: response) {
+                response = try send(nil, from: version)
             }
+            let outcome = UpdateAgent.Outcome(response, running: running, kept: KeptOffer.response)
+            if case .unavailable(let reason) = outcome { throw UpdateError.failed(reason) }
+            return outcome
         } catch {
-            return .unavailable("\(URLText.redacted(url)): \(error)")
+            return .unavailable(message(for: error, at: url))
         }
     }
 
-    /// An event that is lost is not sent again: the next check shows the machine's version.
+    /// Describes a failed transfer without any password or query.
+    func message(for error: any Error, at url: String) -> String {
+        let variables = ["http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"]
+        let environment = Environment.own(variables)
+        let inherited = variables.compactMap { environment[$0] }
+        return TransferMessage.failure(
+            "\(error)", url: url, proxies: settings.proxy.map { [$0] } ?? inherited)
+    }
+
+    /// An event that is lost is sent again only if a later check shows that the server needs it.
     func report(_ event: OmahaEvent, from version: String) { _ = try? send(event, from: version) }
 
     /// A check, unless there is an event.
@@ -47,7 +57,9 @@ struct ReleaseSource: Sendable {
         let xml = String(decoding: request.document(updater: settings.agent), as: UTF8.self)
         let body = try Downloader(settings).post(url, xml: xml, limit: Omaha.messageLimit)
         do {
-            return try OmahaResponse(parsing: body)
+            let response = try OmahaResponse(parsing: body)
+            if case .update = response { KeptOffer.save(body) }
+            return response
         } catch {
             throw UpdateError.failed("the response is invalid: \(error)")
         }
@@ -56,20 +68,6 @@ struct ReleaseSource: Sendable {
     /// machine-id(5) asks that the ID itself not be sent over the network.
     private static func machineID(for appID: String) -> String {
         String(SHA256.of(Array("\(ThisMachine.id) \(Omaha.normalize(id: appID))".utf8)).prefix(32))
-    }
-
-    private static func candidates(_ offer: OmahaOffer, from running: String) throws -> [Candidate]
-    {
-        guard ReleaseManifest.isValidName(offer.version) else {
-            throw UpdateError.failed("the offered version is not \(ReleaseManifest.nameRule)")
-        }
-        return [running, ""].compactMap { base in
-            offer.packages.first { $0.baseVersion == base }.map {
-                Candidate(version: offer.version, baseVersion: base, urls: offer.urls(of: $0))
-            }
-        }
-            + (offer.packages.contains(where: \.baseVersion.isEmpty)
-                ? [] : [Candidate(version: offer.version)])
     }
 
     private func readHeader(on disk: BootDisk) throws -> [Candidate] {

@@ -75,7 +75,7 @@ final class TransferThread {
                         try writer.finish()
                         return .done
                     } catch {
-                        outcome = .failed("\(URLText.redacted(url)): \(error)")
+                        outcome = .failed(source!.message(for: error, at: url))
                     }
                 }
                 return outcome
