@@ -25,7 +25,9 @@ import Wire
         time += seconds
         database.apply(
             KeyValue(key: OmahaKeys.applications + Array("app".utf8)), application.encoded)
-        for (_, request) in database.advanceStages(at: time) { store(request) }
+        store(database.takeWrites(limit: 1_000).request)
+        for change in database.timeOutClients(at: time, listeningSince: 0) { store(change.request) }
+        for change in database.advanceStages(at: time) { store(change.request) }
     }
 
     private mutating func store(_ request: TxnRequest) {
@@ -76,7 +78,9 @@ import Wire
         for machine in first.prefix(first.count / 10) { checkIn(machine, event: .fellBack) }
         for machine in 0..<500 where !first.contains(machine) { checkIn(machine, event: .fellBack) }
         tick()
-        #expect(offered() == first, "a machine that was offered nothing cannot fail")
+        #expect(
+            offered() == Array(first.dropFirst(first.count / 10)),
+            "a machine that was offered nothing cannot fail")
         checkIn(first.last!, event: .fellBack)
         tick()
         #expect(
@@ -87,6 +91,67 @@ import Wire
         application.groups[0].resumes += 1
         tick()
         #expect(offered() == first)
+    }
+
+    @Test(arguments: [OmahaEvent.installed, .applied])
+    mutating func silentMachinesHoldTheStageAndThenFail(event: OmahaEvent) {
+        tick()
+        let first = offered()
+        tick(61)
+        for machine in first { checkIn(machine, event: event) }
+        checkIn(first[0], version: "2")
+        tick(7_200)
+        #expect(database.stage("app", "web", "2") == OmahaStageRecord(version: "2", since: 1_000))
+        tick(1)
+        #expect(reason(999).contains("\(first.count - 1) of \(first.count) machines failed"))
+        checkIn(first[1], version: "2")
+        checkIn(first[2])
+        let tally = database.tally("app", "web", "2")
+        #expect([tally.updated, tally.installed, tally.failed] == [2, 1, first.count - 3])
+    }
+
+    @Test mutating func aMachineThatWaitsForItsRebootNeitherFailsNorHoldsTheStage() {
+        application.groups[0].timeoutSeconds = 100
+        tick()
+        let first = offered()
+        checkIn(first[0], version: "2")
+        checkIn(first[1], event: .installed)
+        for stage: UInt32 in [0, 1, 1] {
+            checkIn(first[1])
+            tick(90)
+            #expect(database.stage("app", "web", "2")?.stage == stage)
+            #expect(database.tally("app", "web", "2").failed == 0)
+        }
+        tick(11)
+        #expect(database.tally("app", "web", "2").failed == 1)
+    }
+
+    @Test mutating func aServerThatWasDownOrIsBehindFailsNobody() {
+        tick()
+        var pair = KeyValue(key: OmahaKeys.instances + Array("app/m".utf8))
+        pair.modRevision = 7
+        database.apply(pair, OmahaInstance(group: "web", target: "2", state: .installed).encoded)
+        #expect(database.timeOutClients(at: 9_000, listeningSince: 8_000).isEmpty)
+        let guards = database.timeOutClients(at: 9_000, listeningSince: 0).flatMap(
+            \.request.compare)
+        #expect(guards == [Compare(target: .mod, key: pair.key, number: 7)])
+    }
+
+    @Test mutating func aMachineThatFellBackWaitsForAResumeOrAnotherVersion() {
+        application.groups[0].stages = []
+        for _ in 0..<2 {
+            application.groups[0].resumes += 1
+            tick()
+            checkIn(0, event: .fellBack)
+            #expect(offered().count == 500)
+            checkIn(0, event: .fellBack)
+            checkIn(1, event: .downloadFailed)
+            #expect(offered() == Array(1..<500) && reason().contains("fell back from version 2"))
+        }
+        application.packages.append(OmahaPackage(version: "4", name: "next"))
+        application.channels[0].version = "4"
+        tick()
+        #expect(offered().count == 500)
     }
 
     @Test mutating func noUpdateHasItsReason() {

@@ -7,19 +7,25 @@ package enum ApplicationEdit: Equatable, Sendable {
     package enum Part: Sendable { case release, channel, group }
 
     case addRelease(OmahaPackage)
+    /// A file that is not a Martlet bundle. The first of a version is its payload.
+    case addFile(OmahaPackage)
     case setChannel(String, version: String)
     /// Nil keeps a setting.
-    case setGroup(String, channel: String?, stages: [OmahaStage]?, maxFailures: UInt32?)
+    case setGroup(
+        String, channel: String?, stages: [OmahaStage]?, maxFailures: UInt32?,
+        maxSilence: UInt32? = nil)
     /// A nil version removes the pin.
     case pin(group: String, version: String?)
     case pause(group: String)
     case resume(group: String)
     case remove(Part, String)
 
-    package static func release(_ package: OmahaPackage) throws(RequestError) -> ApplicationEdit {
+    package static func release(_ package: OmahaPackage, isBundle: Bool) throws(RequestError)
+        -> ApplicationEdit
+    {
         try OmahaApplication.requireName(package.version, of: "the version")
         try OmahaApplication.requireName(package.name, of: "the file's name")
-        return .addRelease(package)
+        return isBundle ? .addRelease(package) : .addFile(package)
     }
 
     package static func channel(_ name: String, version: String) throws(RequestError)
@@ -30,12 +36,24 @@ package enum ApplicationEdit: Equatable, Sendable {
     }
 
     package static func group(
-        _ name: String, channel: String?, stages: String?, maxFailures: UInt32?
+        _ name: String, channel: String?, stages: String?, maxFailures: UInt32?,
+        maxSilence: String? = nil
     ) throws(RequestError) -> ApplicationEdit {
         for name in [name, channel ?? name] { try OmahaApplication.requireName(name, of: "a name") }
         guard maxFailures ?? 0 <= 100 else { throw .invalid("--max-failures must be 0 to 100") }
         return .setGroup(
-            name, channel: channel, stages: try stages.map(parse), maxFailures: maxFailures)
+            name, channel: channel, stages: try stages.map(parse), maxFailures: maxFailures,
+            maxSilence: try maxSilence.map(parseSilence))
+    }
+
+    private static func parseSilence(_ text: String) throws(RequestError) -> UInt32 {
+        guard let seconds = Quantity.span(text)?.wholeSeconds,
+            (1..<Limits.retention).contains(UInt64(seconds))
+        else {
+            throw .invalid(
+                "invalid --max-silence '\(text)': use a duration such as '2h', below 30 days")
+        }
+        return seconds
     }
 
     private static func parse(_ text: String) throws(RequestError) -> [OmahaStage] {
@@ -76,10 +94,11 @@ package enum ApplicationEdit: Equatable, Sendable {
 extension OmahaApplication {
     fileprivate mutating func apply(_ edit: ApplicationEdit) throws(RequestError) -> String {
         switch edit {
-        case .addRelease(let package): return try add(package)
+        case .addRelease(let package): return try addRelease(package)
+        case .addFile(let file): return try addFile(file)
         case .setChannel(let channel, let version): return try setChannel(channel, to: version)
-        case .setGroup(let group, let channel, let stages, let maxFailures):
-            return setGroup(group, channel, stages, maxFailures)
+        case .setGroup(let group, let channel, let stages, let maxFailures, let maxSilence):
+            return setGroup(group, channel, stages, maxFailures, maxSilence)
         case .pin(let group, let version):
             let index = try index(ofGroup: group)
             if let version { try requireRelease(version) }
@@ -106,29 +125,6 @@ extension OmahaApplication {
         return index
     }
 
-    private mutating func add(_ package: OmahaPackage) throws(RequestError) -> String {
-        packages.removeAll {
-            ($0.version, $0.baseVersion, $0.board) == (
-                package.version, package.baseVersion, package.board
-            )
-        }
-        if let other = packages.first(where: {
-            $0.name == package.name && $0.url == package.url
-        }) {
-            throw .failed(
-                "'\(package.name)' is already the file of version \(other.version). Rename it, or use another --url"
-            )
-        }
-        packages.append(package)
-        return "added "
-            + (package.baseVersion.isEmpty
-                ? "" : "the delta from version \(package.baseVersion) to ")
-            + "version \(package.version)"
-            + (package.url.isEmpty
-                ? "; the server reads it from /var/lib/martlet/update-server/\(package.name)"
-                : "")
-    }
-
     private mutating func setChannel(_ channel: String, to release: String) throws(RequestError)
         -> String
     {
@@ -146,7 +142,8 @@ extension OmahaApplication {
     }
 
     private mutating func setGroup(
-        _ group: String, _ channel: String?, _ stages: [OmahaStage]?, _ maxFailures: UInt32?
+        _ group: String, _ channel: String?, _ stages: [OmahaStage]?, _ maxFailures: UInt32?,
+        _ maxSilence: UInt32?
     ) -> String {
         var changed =
             groups.first { $0.name == group }
@@ -154,6 +151,7 @@ extension OmahaApplication {
         changed.channel = channel ?? changed.channel
         changed.stages = stages ?? changed.stages
         changed.maxFailurePercent = maxFailures ?? changed.maxFailurePercent
+        changed.timeoutSeconds = maxSilence ?? changed.timeoutSeconds
         groups = (groups.filter { $0.name != group } + [changed]).sorted { $0.name < $1.name }
         let isEmpty = !channels.contains { $0.name == changed.channel }
         return
@@ -173,7 +171,9 @@ extension OmahaApplication {
         }
         let before = self
         switch part {
-        case .release: packages.removeAll { $0.version == name }
+        case .release:
+            packages.removeAll { $0.version == name }
+            extraFiles.removeAll { $0.version == name }
         case .channel: channels.removeAll { $0.name == name }
         case .group: groups.removeAll { $0.name == name }
         }

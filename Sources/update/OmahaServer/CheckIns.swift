@@ -17,15 +17,15 @@ extension OmahaDatabase {
         let id = "\(application.id)/\(request.machineID)"
         let old = instances[id]
         var instance = old ?? OmahaInstance()
-        instance.record(request)
+        let group = application.groups.first { $0.name == request.track }
+        instance.record(request, resumes: group?.resumes ?? 0)
         let answer =
-            request.checksForUpdate ? answer(request, application, packages) : .acknowledged
-        if case .update(let offer) = answer,
-            instance.target != offer.version || instance.state == .updated
-        {
-            (instance.target, instance.state, instance.errorCode) = (offer.version, .offered, 0)
-        }
-        if instance != old || time >= instance.seen + Limits.seenInterval,
+            request.checksForUpdate
+            ? answer(request, instance, application, group, packages) : .acknowledged
+        if case .update(let offer) = answer { instance.recordOffer(of: offer.version) }
+        // After an installation the exact time is needed, to measure a silence.
+        let interval = instance.state == .installed ? 1 : Limits.seenInterval
+        if instance != old || time >= instance.seen + interval,
             old != nil || instances.count < capacity
         {
             instance.seen = time
@@ -35,9 +35,10 @@ extension OmahaDatabase {
     }
 
     private func answer(
-        _ request: OmahaRequest, _ application: OmahaApplication, _ packages: String
+        _ request: OmahaRequest, _ instance: OmahaInstance, _ application: OmahaApplication,
+        _ group: OmahaGroup?, _ packages: String
     ) -> OmahaResponse {
-        guard let group = application.groups.first(where: { $0.name == request.track }) else {
+        guard let group else {
             return .noUpdate(reason: "the server has no group '\(request.track)'")
         }
         guard let version = application.target(of: group) else {
@@ -50,7 +51,9 @@ extension OmahaDatabase {
                 ? "channel '\(group.channel)' is at" : "group '\(group.name)' is pinned to"
             return .noUpdate(reason: "\(target) version \(version)")
         }
-        if let reason = objection(request, application.id, group, version) {
+        if let reason = objection(request, application.id, group, version)
+            ?? instance.objection(to: version, in: group)
+        {
             return .noUpdate(reason: reason)
         }
         return application.offer(version, to: request, packages).map(OmahaResponse.update)
@@ -74,19 +77,40 @@ extension OmahaDatabase {
 
 extension OmahaInstance {
     /// Events count only for a version that was offered.
-    fileprivate mutating func record(_ request: OmahaRequest) {
+    fileprivate mutating func record(_ request: OmahaRequest, resumes: UInt64) {
         (alias, group, version) = (request.alias, request.track, request.version)
         guard !target.isEmpty else { return }
+        if silent { (state, silent) = (.installed, false) }
         for event in request.events where state != .updated {
             switch event {
-            case .downloadStarted: state = .downloading
-            case .downloadFinished: state = .downloaded
-            case .installed: state = .installed
-            case _ where event.isFailure: (state, errorCode) = (.failed, event.errorCode)
+            case .downloadStarted: enter(.downloading)
+            case .downloadFinished: enter(.downloaded)
+            case .installed, .applied: enter(.installed)
+            case _ where event.isFailure: enter(.failed, code: event.errorCode)
             default: continue
             }
+            // A repeated report of one fallback must not undo a `resume`.
+            if event == .fellBack, !fellBack { (fellBack, self.resumes) = (true, resumes) }
         }
-        if version == target { (state, errorCode) = (.updated, 0) }
+        guard version == target else { return }
+        enter(.updated)
+        fellBack = false
+    }
+
+    fileprivate mutating func recordOffer(of version: String) {
+        if target != version || state == .updated { enter(.offered) }
+        (target, fellBack) = (version, false)
+    }
+
+    private mutating func enter(_ next: OmahaState, code: Int64 = 0) {
+        (state, errorCode, silent) = (next, code, next == .installed)
+    }
+
+    /// update_engine does not remember a fallback, and would reboot in a loop.
+    fileprivate func objection(to version: String, in group: OmahaGroup) -> String? {
+        guard fellBack, target == version, resumes == group.resumes else { return nil }
+        return
+            "this machine fell back from version \(version); it is offered again when group '\(group.name)' is resumed"
     }
 }
 
@@ -94,17 +118,18 @@ extension OmahaApplication {
     fileprivate func offer(_ version: String, to request: OmahaRequest, _ served: String)
         -> OmahaOffer?
     {
-        let files = packages.filter {
-            $0.version == version && ($0.board.isEmpty || $0.board == request.board)
+        let fits = { (file: OmahaPackage) in
+            file.version == version && (file.board.isEmpty || file.board == request.board)
         }
+        let files = packages.filter(fits)
         guard let full = files.first(where: \.baseVersion.isEmpty) else { return nil }
         let deltas = files.filter {
             request.acceptsDelta && !$0.baseVersion.isEmpty && $0.baseVersion == request.version
-                && $0.url == full.url
         }
+        let others = (deltas + extraFiles.filter(fits)).filter { $0.url == full.url }
         return OmahaOffer(
             version: version, codebases: [full.url.isEmpty ? served : full.url],
-            packages: ([full] + deltas).map {
+            packages: ([full] + others).map {
                 OmahaOffer.Package(
                     name: $0.name, size: $0.size, sha256: $0.sha256, baseVersion: $0.baseVersion)
             })

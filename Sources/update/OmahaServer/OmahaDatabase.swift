@@ -6,6 +6,8 @@ package struct OmahaDatabase: Sendable {
     /// The clients of a group that were offered one version.
     package struct Tally: Equatable, Sendable {
         package var offered = 0
+        /// These have installed it, and are not known to run it yet.
+        package var installed = 0
         package var updated = 0
         package var failed = 0
     }
@@ -16,6 +18,8 @@ package struct OmahaDatabase: Sendable {
     /// By "APP/MACHINE".
     package private(set) var instances: [String: OmahaInstance] = [:]
     private var tallies: [[String]: Tally] = [:]
+    /// The clients in the state `installed`, by the key of their tally and then as in `instances`.
+    private(set) var awaited: [[String]: [String: AwaitedClient]] = [:]
     /// Instances that have changed here and are not written yet.
     private var unwritten: Set<String> = []
     /// Instances whose write has been sent. Its echo is older than what is here.
@@ -32,7 +36,9 @@ package struct OmahaDatabase: Sendable {
         if let id = name(after: OmahaKeys.instances) {
             if let count = written.removeValue(forKey: id), count > 1 { written[id] = count - 1 }
             guard !unwritten.contains(id), written[id] == nil else { return }
-            set(id, value.flatMap { try? OmahaInstance(decoding: $0.span) })
+            set(
+                id, value.flatMap { try? OmahaInstance(decoding: $0.span) },
+                revision: pair.modRevision)
         } else if let id = name(after: OmahaKeys.stages) {
             stages[id] = value.flatMap { try? OmahaStageRecord(decoding: $0.span) }.map {
                 ($0, pair.modRevision)
@@ -54,21 +60,33 @@ package struct OmahaDatabase: Sendable {
     }
 
     mutating func change(_ id: String, to instance: OmahaInstance?) {
-        set(id, instance)
+        set(id, instance, revision: nil)
         unwritten.insert(id)
     }
 
-    private mutating func set(_ id: String, _ instance: OmahaInstance?) {
-        if let old = instances[id] { count(old, id, -1) }
+    private mutating func set(_ id: String, _ instance: OmahaInstance?, revision: Int64?) {
+        if let old = instances[id], let key = tallyKey(old, id) {
+            count(old, key, -1)
+            awaited[key]?[id] = nil
+            if awaited[key]?.isEmpty == true { awaited[key] = nil }
+        }
         instances[id] = instance
-        if let instance { count(instance, id, 1) }
+        guard let instance, let key = tallyKey(instance, id) else { return }
+        count(instance, key, 1)
+        guard instance.state == .installed else { return }
+        awaited[key, default: [:]][id] = AwaitedClient(
+            seen: instance.seen, isSilent: instance.silent, revision: revision)
     }
 
-    private mutating func count(_ instance: OmahaInstance, _ id: String, _ step: Int) {
-        guard !instance.target.isEmpty else { return }
-        let key = [String(id.prefix { $0 != "/" }), instance.group, instance.target]
+    private func tallyKey(_ instance: OmahaInstance, _ id: String) -> [String]? {
+        instance.target.isEmpty
+            ? nil : [String(id.prefix { $0 != "/" }), instance.group, instance.target]
+    }
+
+    private mutating func count(_ instance: OmahaInstance, _ key: [String], _ step: Int) {
         var tally = tallies[key] ?? Tally()
         tally.offered += step
+        if instance.state == .installed { tally.installed += step }
         if instance.state == .updated { tally.updated += step }
         if instance.state == .failed { tally.failed += step }
         tallies[key] = tally.offered == 0 ? nil : tally

@@ -10,6 +10,7 @@
 /// - A machine's place in a rollout is a hash of its ID and the version. Any number of servers give
 ///   the same answer, and a lost write loses no more than a count.
 /// - A halt ends only on an operator's order, or with another version.
+/// - No stage ends while a machine that has installed the release is unaccounted for.
 ///
 /// Imports: `ClusterModel`, `Omaha`, `ReleaseBundle` (for versions), `Wire`, `Base`. Never: sockets,
 /// clocks, the store.
@@ -29,6 +30,13 @@ enum Limits {
     /// Seconds of silence after which a stage does not wait for a client, and after which it is forgotten.
     static let active: UInt64 = 86_400
     static let retention: UInt64 = 30 * 86_400
+    /// Seconds for which a client may be silent after an installation, unless its group sets another
+    /// limit. Clients check in about every 45 minutes, so one lost request does no harm.
+    static let silence: UInt32 = 2 * 3_600
+    /// Silent clients of a group that are marked as failed at a time. The others follow.
+    static let timeouts = 100
+    /// Extra files of one version. Further ones are refused.
+    static let extraFiles = 100
 }
 
 extension OmahaApplication {
@@ -39,6 +47,9 @@ extension OmahaApplication {
 }
 
 extension OmahaGroup {
+    /// The seconds for which a machine may be silent after an installation.
+    package var maxSilence: UInt32 { timeoutSeconds == 0 ? Limits.silence : timeoutSeconds }
+
     package func percent(at stage: UInt32) -> UInt32 {
         stage < stages.count ? stages[Int(stage)].percent : 100
     }

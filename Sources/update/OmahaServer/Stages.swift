@@ -4,28 +4,41 @@ package import Wire
 
 /// Advances and halts the groups' rollouts.
 extension OmahaDatabase {
-    /// A transaction for each group whose record changes. Each fails if another server was first.
-    package func advanceStages(at time: UInt64) -> [(message: String, request: TxnRequest)] {
+    /// A write that fails if another server has changed the record, and what to log if it succeeds.
+    package struct Change {
+        package let message: String
+        package let request: TxnRequest
+
+        init(_ message: String, key: [UInt8], value: [UInt8], revision: Int64) {
+            self.message = message
+            request = TxnRequest(
+                compare: [Compare(target: .mod, key: key, number: revision)],
+                success: [Operation(operation: .put(PutRequest(key: key, value: value)))])
+        }
+    }
+
+    /// The groups that have a version to run.
+    var rollouts: [(application: String, group: OmahaGroup, version: String)] {
         applications.values.sorted { $0.id < $1.id }.flatMap { application in
             application.groups.compactMap { group in
-                let id = "\(application.id)/\(group.name)"
-                guard let version = application.target(of: group),
-                    case let record = next(application.id, group, version, at: time),
-                    record != stages[id]?.record
-                else { return nil }
-                let state =
-                    record.halt.isEmpty
-                    ? "is at \(group.percent(at: record.stage)) %" : "has halted: \(record.halt)"
-                let key = OmahaKeys.stages + Array(id.utf8)
-                let request = TxnRequest(
-                    compare: [Compare(target: .mod, key: key, number: stages[id]?.revision ?? 0)],
-                    success: [
-                        Operation(operation: .put(PutRequest(key: key, value: record.encoded)))
-                    ])
-                return (
-                    "the rollout of version \(version) to group '\(group.name)' \(state)", request
-                )
+                application.target(of: group).map { (application.id, group, $0) }
             }
+        }
+    }
+
+    /// A change for each group whose record is out of date.
+    package func advanceStages(at time: UInt64) -> [Change] {
+        rollouts.compactMap { application, group, version in
+            let id = "\(application)/\(group.name)"
+            let record = next(application, group, version, at: time)
+            guard record != stages[id]?.record else { return nil }
+            let state =
+                record.halt.isEmpty
+                ? "is at \(group.percent(at: record.stage)) %" : "has halted: \(record.halt)"
+            return Change(
+                "the rollout of version \(version) to group '\(group.name)' \(state)",
+                key: OmahaKeys.stages + Array(id.utf8), value: record.encoded,
+                revision: stages[id]?.revision ?? 0)
         }
     }
 
@@ -46,7 +59,8 @@ extension OmahaDatabase {
         if failures * 100 > tally.offered * Int(group.maxFailurePercent) {
             record.halt = "\(tally.failed) of \(counted(tally.offered, "machine")) failed"
         } else if !group.paused, record.stage < group.stages.count,
-            time >= record.since + UInt64(group.stages[Int(record.stage)].soakSeconds),
+            case let end = record.since + UInt64(group.stages[Int(record.stage)].soakSeconds),
+            time >= end, !isMissingClients(application, group.name, version, since: end),
             tally.updated > record.updated
                 || !isAwaitingMachines(application, group, record, at: time)
         {

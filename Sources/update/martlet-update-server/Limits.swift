@@ -2,6 +2,13 @@ import Base
 
 enum Limits {
     static let port: UInt16 = 2388
+    static let httpsPort: UInt16 = 2443
+    /// Omaha clients that are connected by TLS. Further connections are closed.
+    static let httpsConnections = 1_000
+    /// A TLS connection is closed when its client has not read for this long.
+    static let stall = Instant.Span.seconds(120)
+    /// The time between readings of a TLS certificate.
+    static let renewalInterval = Instant.Span.seconds(3_600)
     /// Clients in one transaction; the store takes 128 operations.
     static let batch = 120
     /// Between looks at the groups' stages and at the unwritten clients.

@@ -29,6 +29,20 @@ struct MartletUpdateServer: DaemonCommand {
 
     @Option(
         help: ArgumentHelp(
+            "An HTTPS port with the same routes, such as 0.0.0.0:\(Limits.httpsPort).",
+            valueName: "host:port"))
+    var listenHttps = "none"
+
+    @Option(
+        help: ArgumentHelp(
+            "The certificate of --listen-https. Default: that of --cert-file.", valueName: "file"))
+    var httpsCertFile: String?
+
+    @Option(help: ArgumentHelp("The key of --https-cert-file.", valueName: "file"))
+    var httpsKeyFile: String?
+
+    @Option(
+        help: ArgumentHelp(
             "The directory of the packages that have no URL of their own.", valueName: "directory"))
     var packages = "/var/lib/martlet/update-server"
 
@@ -85,9 +99,14 @@ struct MartletUpdateServer: DaemonCommand {
             mirror, PackageFiles(folder: packages, on: context.loop), capacity: maxMachines,
             on: context.loop)
         var served = try address.map { ["Omaha clients on \(try service.open($0))"] } ?? []
+        if let (address, files) = try https(settings) {
+            served.append(
+                "Omaha clients on https://\(try service.openHTTPS(address, files, on: context.loop))"
+            )
+        }
         do {
             service.dashboard = try startDashboard(context, settings, keyring, client, mirror)
-        } catch let failure as LoopFailure where dashboard == nil && address != nil {
+        } catch let failure as LoopFailure where dashboard == nil && !served.isEmpty {
             // Another server on this machine may have the default port.
             context.log.warning("not serving the dashboard: \(failure)")
         }
@@ -97,6 +116,29 @@ struct MartletUpdateServer: DaemonCommand {
         }
         context.ready("serving " + served.joined(separator: " and "))
         return service
+    }
+
+    private func https(_ settings: StoreSettings) throws -> (Address, HTTPSListener.Files)? {
+        let given = try Self.files(httpsCertFile, httpsKeyFile, of: "https")
+        guard listenHttps != "none" else {
+            if given != nil { throw ValidationError("--https-cert-file needs --listen-https") }
+            return nil
+        }
+        guard let files = given ?? settings.certificates.map({ ($0.certificate, $0.key) }) else {
+            throw ValidationError(
+                "--listen-https needs a certificate: set --https-cert-file and --https-key-file")
+        }
+        return (try Address(flag: listenHttps, defaultPort: Limits.httpsPort), files)
+    }
+
+    private static func files(_ certificate: String?, _ key: String?, of flag: String) throws
+        -> HTTPSListener.Files?
+    {
+        if let certificate, let key { return (certificate, key) }
+        guard certificate == nil, key == nil else {
+            throw ValidationError("--\(flag)-cert-file and --\(flag)-key-file must be set together")
+        }
+        return nil
     }
 
     /// `martlet dashboard` runs this program on a workstation, with the user's certificate.
@@ -112,12 +154,10 @@ struct MartletUpdateServer: DaemonCommand {
     ) throws -> DashboardServer? {
         guard dashboard != "none" else { return nil }
         let address = try Address(flag: dashboard ?? "127.0.0.1", defaultPort: Limits.dashboardPort)
-        guard (dashboardCertFile == nil) == (dashboardKeyFile == nil) else {
-            throw ValidationError(
-                "--dashboard-cert-file and --dashboard-key-file must be set together")
-        }
-        let own = address.isLoopback ? nil : settings.certificates.map { ($0.certificate, $0.key) }
-        let certificates = dashboardCertFile.map { ($0, dashboardKeyFile ?? "") } ?? own
+        let own: HTTPSListener.Files? =
+            address.isLoopback ? nil : settings.certificates.map { ($0.certificate, $0.key) }
+        let certificates =
+            try Self.files(dashboardCertFile, dashboardKeyFile, of: "dashboard") ?? own
         guard address.isLoopback || certificates != nil else {
             throw ValidationError(
                 "--dashboard beyond the loopback needs TLS: set --dashboard-cert-file and --dashboard-key-file"

@@ -9,10 +9,14 @@ import Wire
 
 /// The HTTP routes.
 final class OmahaService: Service {
+    /// The listener number of the connections that use TLS.
+    private static let secureListener = 1
+
     private let mirror: StoreMirror
     private let files: PackageFiles
     private let capacity: Int
     private var server: Server!
+    private var secure: HTTPSListener?
     private var checkIns = 0
     var dashboard: DashboardServer?
 
@@ -27,6 +31,15 @@ final class OmahaService: Service {
 
     func open(_ address: Address) throws -> Address { try server.open(address) }
 
+    func openHTTPS(_ address: Address, _ files: HTTPSListener.Files, on loop: Loop) throws
+        -> Address
+    {
+        secure = try HTTPSListener(on: loop, address, files, connections: Limits.httpsConnections) {
+            [unowned self] stream, _ in server.accept(stream, number: Self.secureListener)
+        }
+        return secure?.address ?? address
+    }
+
     var healthFailure: String? { mirror.database == nil ? "the store has not been read yet" : nil }
 
     func collectMetrics(into page: inout Exposition) {
@@ -39,6 +52,7 @@ final class OmahaService: Service {
 
     func stop(then done: @escaping () -> Void) {
         dashboard?.close()
+        secure?.close()
         server.drain(within: .seconds(1)) { [mirror] in mirror.writeInstances(then: done) }
     }
 
@@ -59,7 +73,7 @@ final class OmahaService: Service {
 
     /// Only the names that an operator has registered are looked up on the disk.
     private func package(at path: Substring) -> OmahaPackage? {
-        mirror.database?.applications.values.lazy.flatMap(\.packages).first {
+        mirror.database?.applications.values.lazy.flatMap(\.files).first {
             $0.url.isEmpty && path == "/packages/\($0.name)"
         }
     }
@@ -71,7 +85,10 @@ final class OmahaService: Service {
         } catch {
             return exchange.refuse(400, "invalid Omaha request: \(error)")
         }
-        let scheme = exchange.header("x-forwarded-proto") == "https" ? "https" : "http"
+        let isSecure =
+            exchange.listenerNumber == Self.secureListener
+            || exchange.header("x-forwarded-proto") == "https"
+        let scheme = isSecure ? "https" : "http"
         let (packages, time) = (
             "\(scheme)://\(exchange.header("host") ?? "")/packages/", StoreMirror.time
         )

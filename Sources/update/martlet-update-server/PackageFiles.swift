@@ -24,7 +24,7 @@ final class PackageFiles {
         }
         let type = [("Content-Type", "application/octet-stream"), ("Accept-Ranges", "bytes")]
         guard let range = exchange.header("range").flatMap({ Self.range($0, size: size) }) else {
-            exchange.begin(200, type)
+            exchange.begin(200, type, length: size)
             return send(0..<size, of: path, to: exchange)
         }
         guard !range.isEmpty else {
@@ -33,7 +33,8 @@ final class PackageFiles {
         }
         exchange.begin(
             206,
-            type + [("Content-Range", "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(size)")])
+            type + [("Content-Range", "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(size)")],
+            length: range.count)
         send(range, of: path, to: exchange)
     }
 

@@ -15,7 +15,9 @@ final class StoreMirror {
     private var replica: Replica?
     private var timers: [Timer] = []
     private var isWriting = false
-    private var openStages = 0
+    private var openChanges = 0
+    /// When this server began to answer clients.
+    private var start: UInt64?
 
     init(_ client: Client, _ log: Log) {
         self.client = client
@@ -39,12 +41,17 @@ final class StoreMirror {
     static var time: UInt64 { Loop.wallClock.nanoseconds / 1_000_000_000 }
 
     private func advanceStages() {
-        guard openStages == 0 else { return }
-        for (message, request) in database?.advanceStages(at: Self.time) ?? [] {
-            openStages += 1
-            client.transact(request) { [self] result in
-                openStages -= 1
-                if (try? result.get())?.succeeded == true { log.notice(message) }
+        guard openChanges == 0, let database else { return }
+        let time = Self.time
+        let start = start ?? time
+        self.start = start
+        for change in database.timeOutClients(at: time, listeningSince: start)
+            + database.advanceStages(at: time)
+        {
+            openChanges += 1
+            client.transact(change.request) { [self] result in
+                openChanges -= 1
+                if (try? result.get())?.succeeded == true { log.notice(change.message) }
             }
         }
     }

@@ -13,7 +13,7 @@ package struct SetGroupVerb: Verb {
         entry(
             "set-group", "Add a group of machines, or change how it is updated.",
             more:
-                "A stage ends after its soak time, once one of its machines has updated or it has none left that could. The last stage is always 100 %."
+                "A stage ends after its soak time, once one of its machines has updated or it has none left that could, and none is silent after its installation. The last stage is always 100 %."
         )
     }
 
@@ -32,13 +32,20 @@ package struct SetGroupVerb: Verb {
             "Halt when more than this percentage of the machines that were offered a release fail. Default for a new group: 10.",
             valueName: "percent"))
     package var maxFailures: UInt32?
+    @Option(
+        help: ArgumentHelp(
+            "A machine that has installed a release and is then silent for this long counts as failed. Default for a new group: 2h.",
+            valueName: "time"))
+    package var maxSilence: String?
     @OptionGroup package var application: ApplicationFlag
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let edit = try CommandError.mapping(
-            ApplicationEdit.group(group, channel: channel, stages: stages, maxFailures: maxFailures)
+            ApplicationEdit.group(
+                group, channel: channel, stages: stages, maxFailures: maxFailures,
+                maxSilence: maxSilence)
         )
         try application.change(edit, session)
     }
@@ -93,7 +100,9 @@ package struct ResumeGroupVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "resume", "End a group's pause or halt.",
-            more: "The failures so far no longer count towards a halt.")
+            more:
+                "The failures so far no longer count towards a halt, and machines that fell back are offered the release again."
+        )
     }
 
     @Argument(help: "The name of the group.") package var group: String

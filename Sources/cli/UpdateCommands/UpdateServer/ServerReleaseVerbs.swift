@@ -59,7 +59,7 @@ package struct AddReleaseVerb: Verb {
         entry(
             "add-release", "Register the file of a release or of a delta.",
             more:
-                "Only its name, size and hash are stored. Without --url, copy the file to /var/lib/martlet/update-server on each machine that runs the server. A delta must have the URL of its full bundle."
+                "Only its name, size and hash are stored. Without --url, copy the file to /var/lib/martlet/update-server on each machine that runs the server. A delta must have the URL of its full bundle. With --payload-version, the first file of a version is its payload, and files of other names are offered after it."
         )
     }
 
@@ -83,7 +83,9 @@ package struct AddReleaseVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let package = try CommandError.mapping(
             OmahaPackage(describing: file, payloadVersion: payloadVersion, board: board, url: url))
-        try application.change(try CommandError.mapping(ApplicationEdit.release(package)), session)
+        let edit = try CommandError.mapping(
+            ApplicationEdit.release(package, isBundle: payloadVersion == nil))
+        try application.change(edit, session)
     }
 }
 

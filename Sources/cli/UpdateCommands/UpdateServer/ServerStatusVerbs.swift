@@ -39,7 +39,7 @@ package struct ServerStatusVerb: Verb {
         let groups = session.tabulate(
             [
                 "group", "channel", "version", "stages", "percent", "machines", "offered",
-                "updated", "failed", "state",
+                "updated", "failed", "installed", "max_silence_s", "state",
             ], found.groups.map { row($0, found, database) })
         let releases = session.tabulate(
             ["release", "delta_from", "channels", "size", "file"],
@@ -48,17 +48,23 @@ package struct ServerStatusVerb: Verb {
                     .joined(separator: ",")
                 return [
                     .string(package.version), .string(package.baseVersion), .string(channels),
-                    .integer(Int64(clamping: package.size)), .string(package.url + package.name),
+                    .integer(Int64(clamping: package.size)), .string(package.location),
                 ]
             })
+        let extras = session.tabulate(
+            ["release", "size", "extra_file"],
+            found.extraFiles.map {
+                [.string($0.version), .integer(Int64(clamping: $0.size)), .string($0.location)]
+            })
+        let tables = [groups.text, releases.text] + (found.extraFiles.isEmpty ? [] : [extras.text])
         let others = database.applications.values.map(\.name).filter { $0 != found.name }.sorted()
         session.print(
             Rendering.object([
                 ("name", .string(found.name)), ("id", .string(found.id)), ("groups", groups.json),
-                ("releases", releases.json),
+                ("releases", releases.json), ("extra_files", extras.json),
                 ("other_applications", .array(others.map(JSON.string))),
             ]),
-            or: (["application '\(found.name)' (\(found.id))", groups.text, releases.text]
+            or: (["application '\(found.name)' (\(found.id))"] + tables
                 + (others.isEmpty ? [] : ["other applications: \(others.joined(separator: ", "))"]))
                 .joined(separator: "\n\n"))
     }
@@ -78,7 +84,7 @@ package struct ServerStatusVerb: Verb {
             : group.paused ? "paused" : group.pin.isEmpty ? "active" : "pinned"
         let numbers = [
             Int(group.percent(at: record.stage)), machines, tally.offered, tally.updated,
-            tally.failed,
+            tally.failed, tally.installed, Int(group.maxSilence),
         ].map { JSON.integer(Int64($0)) }
         return [group.name, group.channel, version, group.stagesText].map(JSON.string) + numbers + [
             .string(state)
@@ -92,7 +98,7 @@ package struct ServerMachinesVerb: Verb {
         entry(
             "machines", "List an application's clients with their versions.",
             more:
-                "The time is updated at most once an hour. A client is forgotten after 30 days of silence."
+                "The time is updated at most once an hour, unless the client has installed a release. A client is forgotten after 30 days of silence."
         )
     }
 
@@ -117,6 +123,10 @@ package struct ServerMachinesVerb: Verb {
     }
 }
 
+extension OmahaPackage {
+    fileprivate var location: String { URLText.redacted(url) + name }
+}
+
 extension OmahaInstance {
     fileprivate var stateText: String {
         switch state {
@@ -126,7 +136,7 @@ extension OmahaInstance {
         case .downloaded: "downloaded"
         case .installed: "installed"
         case .updated: "updated"
-        case .failed: "failed (code \(errorCode))"
+        case .failed: silent ? "failed (silent)" : "failed (code \(errorCode))"
         }
     }
 }

@@ -171,7 +171,7 @@ final class DashboardAPI {
                 exchange.body, to: path[1], at: request.number("offset") ?? 0,
                 size: request.number("size") ?? exchange.body.count, current: &currentUpload)
         case ("DELETE", "files", 2):
-            let packages = mirror.database.applications.values.flatMap(\.packages)
+            let packages = mirror.database.applications.values.flatMap(\.files)
             guard !packages.contains(where: { $0.url.isEmpty && $0.name == path[1] }) else {
                 throw Refusal(
                     409,

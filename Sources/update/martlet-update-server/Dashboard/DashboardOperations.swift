@@ -197,7 +197,8 @@ final class DashboardOperations {
         readFiles(
             { () throws(RequestError) in
                 try ApplicationEdit.release(
-                    OmahaPackage(describing: path, payloadVersion: version, board: "", url: ""))
+                    OmahaPackage(describing: path, payloadVersion: version, board: "", url: ""),
+                    isBundle: version == nil)
             },
             then: onSuccess(else: then) { [self] in
                 apply($0, to: application, as: caller, then: then)

@@ -18,7 +18,6 @@ final class DashboardServer {
     var api: DashboardAPI?
     private var server: Server!
     private var secure: HTTPSListener?
-    private var renewal: Timer?
     private let announcement: LeasedRecords
 
     static let headers = [
@@ -42,7 +41,7 @@ final class DashboardServer {
     ]
 
     /// `certificates` are needed beyond the loopback.
-    init(at address: Address, certificates: (certificate: String, key: String)?, _ client: Client)
+    init(at address: Address, certificates: HTTPSListener.Files?, _ client: Client)
         throws
     {
         announcement = LeasedRecords(client) { _ in }
@@ -52,13 +51,10 @@ final class DashboardServer {
         ) { [unowned self] in route($0) }
         if let certificates {
             secure = try HTTPSListener(
-                on: client.loop, address, certificate: certificates.certificate,
-                key: certificates.key
+                on: client.loop, address, certificates, connections: Limits.dashboardConnections
             ) {
                 [unowned self] in server.accept($0, number: number(of: $1))
             }
-            renewal = Timer(on: client.loop) { [unowned self] _ in secure?.load() }
-            renewal?.start(every: Limits.expiryInterval)
         } else {
             url = "http://\(try server.open(address))/"
         }

@@ -3,30 +3,34 @@ import CTLS
 import DaemonMain
 import EventLoop
 
-/// Accepts TLS connections from browsers, and passes each on as a plain stream.
+/// Accepts TLS connections from browsers or Omaha clients, and passes each on as a plain stream.
 ///
 /// The library `TLS` is not used, because it speaks only the cluster's own protocol.
 @safe final class HTTPSListener {
+    typealias Files = (certificate: String, key: String)
+
     private let context: OpaquePointer
-    private let files: (certificate: String, key: String)
+    private let files: Files
     private var listener: Listener?
+    private var renewal: Timer?
     private var open = 0
 
     var address: Address? { listener?.address }
 
     /// `accept` gets the plain stream and the client's IP address.
     init(
-        on loop: Loop, _ address: Address, certificate: String, key: String,
+        on loop: Loop, _ address: Address, _ files: Files, connections: Int,
         accept: @escaping (Stream, String) -> Void
     ) throws {
         unsafe context = SSL_CTX_new(TLS_server_method())
-        files = (certificate, key)
+        self.files = files
         unsafe ctls_only_1_3(context)
         guard load() else {
-            throw StartFailure("cannot use the certificate '\(certificate)' with the key '\(key)'")
+            throw StartFailure(
+                "cannot use the certificate '\(files.certificate)' with the key '\(files.key)'")
         }
         listener = try Listener.open(on: loop, address) { [unowned self] stream in
-            guard open < Limits.dashboardConnections, let (near, far) = try? Stream.pair(on: loop)
+            guard open < connections, let (near, far) = try? Stream.pair(on: loop)
             else {
                 return stream.close()
             }
@@ -35,11 +39,16 @@ import EventLoop
             guard case .host(let host, _)? = stream.remoteAddress else { return accept(far, "") }
             accept(far, host)
         }
+        renewal = Timer(on: loop) { [unowned self] _ in load() }
+        renewal?.start(every: Limits.renewalInterval)
     }
+
+    /// The connections that were accepted stay open.
+    func close() { listener?.close() }
 
     /// Reads the files again, since machine certificates are renewed.
     @discardableResult
-    func load() -> Bool {
+    private func load() -> Bool {
         defer { ERR_clear_error() }
         return unsafe SSL_CTX_use_certificate_chain_file(context, files.certificate) == 1
             && SSL_CTX_use_PrivateKey_file(context, files.key, SSL_FILETYPE_PEM) == 1
@@ -52,6 +61,8 @@ import EventLoop
     private let outer: Stream
     private let inner: Stream
     private var onClose: (() -> Void)?
+    /// While `inner` is paused, the relay would not notice that the HTTP server has closed it.
+    private var stall: Timer?
     private var buffer = [UInt8](repeating: 0, count: 16_384)
 
     init(_ session: OpaquePointer, outer: Stream, inner: Stream, onClose: @escaping () -> Void) {
@@ -64,6 +75,7 @@ import EventLoop
     deinit { unsafe SSL_free(session) }
 
     func start() {
+        stall = Timer(on: outer.loop) { [unowned self] _ in if inner.isPaused { close() } }
         outer.onRead = { self.decrypt($0.array) }
         inner.onRead = { self.encrypt($0.array) }
         for stream in [outer, inner] {
@@ -93,6 +105,7 @@ import EventLoop
         unsafe SSL_write(session, bytes, Int32(bytes.count))
         flush()
         throttle(inner, for: outer)
+        if inner.isPaused { stall?.start(after: Limits.stall) }
         return bytes.count
     }
 
@@ -118,7 +131,9 @@ import EventLoop
         unsafe SSL_shutdown(session)
         ERR_clear_error()
         flush()
-        outer.finish()
+        stall.take()?.close()
+        // A slow client needs time for the end of a package.
+        outer.buffered > buffer.count ? outer.finish(within: Limits.stall) : outer.finish()
         inner.close()
         onClose()
     }
