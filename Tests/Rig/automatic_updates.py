@@ -85,6 +85,18 @@ def test_a_bad_answer_is_an_error():
     assert slots() == [("1", "good"), ("", "empty")]
 
 
+def test_no_message_holds_a_password_or_a_query():
+    source = "source = http://me:SECRET@10.99.0.254:8000/files/missing?sig=SECRET"
+    for settings, reason in (
+        (source, f"{WEB}/files/missing: HTTP status 404"),
+        (f"{source}\nproxy = http://ops:SECRET#@10.99.0.254:8000", "write '#' as %23"),
+    ):
+        shown = check(settings, code=1).stderr + str(query("update", "why", *N1))
+        assert reason in shown and "SECRET" not in shown, shown
+    kept = str(history("n1")) + sh("n1", "journalctl --unit martlet-update")
+    assert "%23" in kept and "SECRET" not in kept, kept
+
+
 def test_tls_is_verified_against_a_private_ca():
     source = f"source = https://10.99.0.254:8443/files/{small_bundle('3').name}"
     assert "certificate" in check(source, code=1).stderr
@@ -176,12 +188,14 @@ def server_states():
 
 
 def follow_server(settings):
-    configure("n1", f"server = http://127.0.0.1:2388/v1/update\n{settings}\n")
+    server = "server = https://10.99.0.1:2443/v1/update\nsource-ca-file = /etc/martlet/pki/ca.crt"
+    configure("n1", f"{server}\n{settings}\n")
     until("the server answers", lambda: martlet("update", "check", *N1, code=None).returncode == 0)
 
 
 @slow
 def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_fails():
+    write("n1", "/etc/martlet/update-server.conf", "listen-https = 0.0.0.0\n")
     sh("n1", "systemctl enable --now martlet-update-server")
     for path in (bundle("2"), delta()):
         martlet("update-server", "add-release", path)

@@ -3,8 +3,9 @@
 usage: release_server.py FOLDER
 
 It serves FOLDER on port 8000, and with FOLDER/server.pem on 8443. The first part of a path says how:
-/files/NAME with ranges; /vanish/NAME the same, but a request without a range ends halfway; /plain/NAME without
-ranges; /stall, /endless and /entities as an Omaha server. FOLDER/requests logs each request.
+/files/NAME with ranges; /vanish/NAME the same, but a request without a range ends halfway; /hang/NAME stays
+silent there; /plain/NAME without ranges; /nebraska, /stall, /endless and /entities as an Omaha server.
+FOLDER/requests logs each request.
 """
 
 import contextlib
@@ -15,8 +16,11 @@ import sys
 import threading
 import urllib.parse
 
+from nebraska import Nebraska
+
 ADDRESS = "10.99.0.254"
 FOLDER = pathlib.Path(sys.argv[1])
+NEBRASKA = Nebraska(FOLDER)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -41,15 +45,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.begin(206, Content_Range=f"bytes {start}-{len(content) - 1}/{len(content)}")
         else:
             self.begin(200, Content_Length=len(content))
+        is_cut = mode in ("vanish", "hang") and not start
         with contextlib.suppress(OSError):
-            self.wfile.write(content[: len(content) // 2] if mode == "vanish" and not start else content[start:])
+            self.wfile.write(content[: len(content) // 2] if is_cut else content[start:])
+            if is_cut and mode == "hang":
+                self.rfile.read()
 
     def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
+        request = self.rfile.read(int(self.headers["Content-Length"]))
         if self.path == "/stall":
             self.rfile.read()
             return
         self.begin(200)
+        if self.path == "/nebraska":
+            self.wfile.write(NEBRASKA.answer(request))
         if self.path == "/entities":
             self.wfile.write(b'<!DOCTYPE r [<!ENTITY a SYSTEM "file:///etc/shadow">]><response protocol="3.0"/>')
         with contextlib.suppress(OSError):
