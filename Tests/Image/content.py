@@ -47,7 +47,7 @@ def test_boots_slot_a(image):
     entry = (image.esp / "loader/entries/martlet-a.conf").read_text()
     kernel = "/EFI/martlet/a.efi"
     keys = f"linux {kernel}\nefi\f {kernel}\n# For earlier releases:\fefi {kernel}\n"
-    assert entry == f"title Martlet {image.version}\nsort-key martlet\nversion 1\n{keys}"
+    assert entry == f"# GRUB Environment Block\nsequence=1\ntitle Martlet {image.version}\nsort-key martlet\nversion 1\n{keys}"
     assert f"IMAGE_ID=martlet\nIMAGE_VERSION={image.version}\n" in image.text("usr/lib/os-release")
 
 

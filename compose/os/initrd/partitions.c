@@ -30,12 +30,26 @@ bool find_partition(const char *label, const char *disk, const struct verity *co
     return matches;
 }
 
-char selected_slot(void) {
+static char slot_from_grub(void) {
+    static const char key[] = " martlet.slot=";
+    char line[4096];
+    read_file("/proc/cmdline", line, sizeof line);
+    const char *argument = strstr(line, key);
+    return argument ? argument[sizeof key - 1] : 0;
+}
+
+static char slot_from_systemd_boot(void) {
     // Four bytes of attributes, then the entry's name in UTF-16.
     char value[128], name[64] = {0}, slot = 0;
     size_t size = read_file("/sys/firmware/efi/efivars/LoaderEntrySelected-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f",
                             value, sizeof value);
     for (size_t i = 4; i < size; i += 2) name[i / 2 - 2] = value[i];
     sscanf(name, "martlet-%c", &slot);
+    return slot;
+}
+
+char selected_slot(void) {
+    char slot = slot_from_systemd_boot();
+    if (!slot) slot = slot_from_grub();
     return slot == 'a' || slot == 'b' ? slot : 0;
 }

@@ -47,6 +47,9 @@ base_system() {
         "$root/compose/os/make-base" "$debian" "$kernel" "$flavor"
 }
 
+# Prints the folder that compose/os/bios/make-grub fills.
+bios_loader() { cached "grub-$(hash_files compose/os/{bios/make-grub,sources.sh})" "$root/compose/os/bios/make-grub"; }
+
 # Prints the folder that Tests/Image/debian-12 fills.
 debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
 

@@ -2,7 +2,7 @@
 # The verbs that create, start, stop and delete machines.
 
 readonly max_machines=16 min_memory=192 shutdown_limit=180
-image="" config="" config_drive="" memory=512
+image="" config="" config_drive="" memory=512 firmware=uefi
 
 names() {
     local file
@@ -24,6 +24,7 @@ parse_options() {
         --image) image=${2:-} ;;
         --config) config=${2:-} ;;
         --config-drive) config_drive=${2:-} ;;
+        --firmware) firmware=${2:-} ;;
         --memory) memory=${2:-} ;;
         *) misuse "unknown argument '$1'. Run 'compose/vm --help'." ;;
         esac
@@ -32,6 +33,7 @@ parse_options() {
     done
     [[ $memory =~ ^[1-9][0-9]{0,6}$ ]] && ((memory >= min_memory)) ||
         misuse "invalid memory '$memory': give a number of MiB, at least $min_memory."
+    [[ $firmware == uefi || $firmware == bios ]] || misuse "invalid firmware '$firmware': use uefi or bios."
     for file in "$image" "$config" "$config_drive"; do
         [[ -z $file || -f $file ]] || fail "there is no file '$file'."
     done
@@ -55,6 +57,7 @@ create_machine() {
     mkdir "$folder"
     make_disk "$folder"
     echo "$memory" >"$folder/memory"
+    echo "$firmware" >"$folder/firmware"
     [[ -z $config ]] || cp "$config" "$folder/config"
     [[ -z $config_drive ]] || make_config_drive "$folder" "$config_drive"
     connect_machine "$1" "$2"
@@ -122,6 +125,11 @@ start_booting() {
 }
 
 start() {
+    if (($# > 1)); then
+        [[ $2 == --firmware && $# -le 3 ]] || misuse "'start' takes only '--firmware'. Run 'compose/vm --help'."
+        parse_options "${@:2}"
+        is_running "$vms/$1/pid" || echo "$firmware" >"$vms/$1/firmware"
+    fi
     start_booting "$1"
     await_boot "$1"
 }

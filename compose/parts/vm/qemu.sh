@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs QEMU. A machine's folder holds its disk, its firmware variables and its settings.
 
-readonly firmware=/usr/share/OVMF/OVMF_CODE_4M.fd firmware_variables=/usr/share/OVMF/OVMF_VARS_4M.fd
+readonly firmware_code=/usr/share/OVMF/OVMF_CODE_4M.fd firmware_variables=/usr/share/OVMF/OVMF_VARS_4M.fd
 readonly disk_size=8G trial_boot_limit=15
 
 # make_disk FOLDER: a copy-on-write disk, larger than the image.
@@ -27,9 +27,12 @@ run_qemu() (
     # Without vector instructions: emulated, they halve the speed of SHA-256.
     local cpu=(-accel "tcg,thread=multi,tb-size=256" -cpu "qemu64,+rdrand")
     [[ $2 == tcg ]] || cpu=(-accel kvm -cpu host)
+    # Without a flash drive, QEMU runs SeaBIOS.
+    local flash=()
+    grep -qsx bios firmware || flash=(-drive "if=pflash,format=raw,readonly=on,file=$firmware_code"
+        -drive "if=pflash,format=raw,file=firmware-variables")
     setsid nsenter --net="$(network_namespace)" qemu-system-x86_64 "${cpu[@]}" -M q35 \
-        -nodefaults -no-user-config -display none \
-        -drive "if=pflash,format=raw,readonly=on,file=$firmware" -drive if=pflash,format=raw,file=firmware-variables \
+        -nodefaults -no-user-config -display none "${flash[@]}" \
         -drive if=none,id=disk,format=qcow2,file=disk.qcow2 -device virtio-blk-pci,drive=disk,bootindex=0 \
         -chardev file,id=console,path=console.log,append=on -serial chardev:console \
         -device virtio-rng-pci -device i6300esb "${@:3}" </dev/null >qemu.log 2>&1 &
