@@ -212,6 +212,33 @@ def test_a_rollback_returns_to_the_old_release():
     assert slots() == [("1", "good"), ("2", "good")]
 
 
+def test_kernel_arguments_get_an_entry_of_their_own_unless_they_are_invalid():
+    def apply(text, event):
+        write("n1", "/etc/martlet/kernel-arguments", text)
+        sh("systemctl restart martlet-update")
+        until(f"the history has '{event}'", lambda: event in sh("martlet update history"))
+        return set(entries()) - {"martlet-a.conf", "martlet-b.conf"}
+
+    assert apply("panic=0\n", "'panic' is reserved") == set()
+    assert apply("nosmt\n", "next boot: nosmt") == {"martlet-a+1.conf"}
+    sh("grep '^options .* martlet.verity=.* nosmt$' /efi/loader/entries/martlet-a+1.conf")
+    assert apply("", "next boot: none") == set()
+
+
+@slow
+def test_an_unhealthy_boot_with_new_kernel_arguments_is_undone():
+    # A node has the host's command line, so the daemon is shown another one, for one boot.
+    write("n1", "/etc/martlet/kernel-arguments", "nosmt\n")
+    write("n1", "/var/lib/cmdline", "martlet.added=1 nosmt\n")
+    write("n1", "/etc/martlet/update.conf", "boot-deadline = 1s\nhealth-unit = absent.service\n")
+    shown = "[Service]\nBindReadOnlyPaths=-/var/lib/cmdline:/proc/cmdline\nExecStartPost=+rm -f /var/lib/cmdline\n"
+    write("n1", "/etc/systemd/system/martlet-update.service.d/cmdline.conf", shown)
+    error = reboot(code=1).stderr
+    assert "new kernel arguments (nosmt)" in error and "absent.service" in error, error
+    sh("rm /etc/martlet/kernel-arguments; systemctl restart martlet-update")
+    until("the failed entry is gone", lambda: entries() == ["martlet-a.conf", "martlet-b.conf"])
+
+
 def test_an_unhealthy_machine_without_a_good_slot_stays_up():
     write("n1", "/etc/martlet/update.conf", "boot-deadline = 1s\nhealth-check = absent=127.0.0.1:9\n")
     sh("cd /efi/loader/entries; rm martlet-b.conf; mv martlet-a.conf martlet-a+3.conf")

@@ -29,6 +29,8 @@ struct MachineModel {
     var durable = Disk()
     var cached: [Write] = []
     var running = BootSlot.a
+    /// The `options` of the entry that was booted.
+    var commandLine = ""
     /// The disk stores something else than it is given.
     var corruptsWrites = false
 
@@ -55,7 +57,17 @@ struct MachineModel {
     var table: SlotTable {
         SlotTable(
             running: running, runningRelease: visible.content[Self.targets(running)[0]] ?? "",
-            files: visible.entries.sorted(by: <).map { EntryFile(name: $0.key, text: $0.value) })
+            files: visible.entries.sorted(by: <).map { EntryFile(name: $0.key, text: $0.value) },
+            commandLine: commandLine)
+    }
+
+    /// The steps of `SlotWriter` for a release with one segment in each part.
+    func planInstall(of release: String, image: KernelImage?) throws -> [DiskStep] {
+        var writer = try SlotWriter(
+            table, release: release, content: "c", saved: nil, checkpoint: 2)
+        var steps = writer.receive(.root, 0..<1)
+        steps += writer.receive(.kernel, 0..<1)
+        return steps + (try writer.finish(image: image))
     }
 
     /// False if the step fails.
@@ -72,7 +84,8 @@ struct MachineModel {
             cached += [.entry(DiskStep.temporaryEntry, ""), .entry(DiskStep.temporaryEntry, text)]
         case .renameEntry(let old, let new): cached.append(.rename(old, new))
         case .syncEntries: flush(nil)
-        case .replaceLoader, .saveProgress: preconditionFailure("`SlotTable` plans no such step")
+        case .saveProgress: break
+        case .replaceLoader, .resetTries: preconditionFailure("`SlotTable` plans no such step")
         }
         return true
     }
@@ -133,6 +146,9 @@ struct MachineModel {
         cached = []
         guard let entry = loaderEntries.first, isIntact(entry) else { return nil }
         running = Self.slot(of: entry.name)
+        commandLine =
+            durable.entries[entry.name]?.firstMatch(of: #/\noptions (.*)/#).map { String($0.1) }
+            ?? ""
         if let left = entry.triesLeft, left > 0 {
             durable.apply(
                 .rename(entry.name, "martlet-\(running)+\(left - 1)-\(entry.triesDone + 1).conf"))

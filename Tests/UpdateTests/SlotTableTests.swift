@@ -13,7 +13,8 @@ import Testing
         let machine = try installed()
         #expect(
             machine.durable.entries["martlet-b+3.conf"]
-                == "title Martlet 2\nsort-key martlet\nversion 2\nlinux /EFI/martlet/b.efi\n"
+                == "# GRUB Environment Block\nsequence=2\n"
+                + "title Martlet 2\nsort-key martlet\nversion 2\nlinux /EFI/martlet/b.efi\n"
                 + "efi\u{C} /EFI/martlet/b.efi\n# For earlier releases:\u{C}efi /EFI/martlet/b.efi\n"
         )
         #expect(machine.table.next == .b && machine.table.state(of: .b) == .trial(triesLeft: 3))
@@ -35,7 +36,8 @@ import Testing
         machine.perform(try machine.table.planRollback())
         #expect(
             machine.durable.entries["martlet-b.conf"]
-                == "title Martlet 1\nsort-key martlet\nversion 3\nefi /EFI/martlet/b.efi\n")
+                == "# GRUB Environment Block\nsequence=3\n"
+                + "title Martlet 1\nsort-key martlet\nversion 3\nefi /EFI/martlet/b.efi\n")
     }
 
     @Test func anUnconfirmedReleaseGetsThreeBoots() throws {

@@ -15,10 +15,22 @@ package struct BootEntry: Equatable, Sendable {
     /// The entry names its kernel image with `efi` instead of `linux`, as commit f33bf01b writes it.
     /// systemd-boot counts the tries of such an entry only up to version 257.
     package var usesEFIKey = false
+    package var arguments = KernelArguments()
+    /// The whole command line, if there are `arguments`. It replaces that of the kernel image.
+    var options: String?
 
     /// The entry of a newly installed disk.
     package static func first(release: String) -> BootEntry {
         BootEntry(slot: .a, release: release, sequence: 1, counter: nil)
+    }
+
+    /// Without an `image` the release's own arguments are unknown, and none can be added.
+    package func adding(_ arguments: KernelArguments, to image: KernelImage?) -> BootEntry {
+        guard let image, !arguments.isEmpty else { return self }
+        var entry = self
+        entry.arguments = arguments
+        entry.options = "\(image.commandLine) \(arguments.commandLine)"
+        return entry
     }
 
     package var isConfirmed: Bool { counter == nil }
@@ -29,9 +41,17 @@ package struct BootEntry: Equatable, Sendable {
         return "martlet-\(slot.rawValue)\(suffix).conf"
     }
 
+    /// The entry begins as an environment block for GRUB. Each loader skips the other's lines.
+    private var grubVariables: String {
+        "\(EnvironmentBlock.signature)sequence=\(sequence)\n"
+            + (arguments.isEmpty ? "" : "added=\(arguments.commandLine)\n")
+    }
+
     /// compose/os/make-disk writes the same.
     package var text: String {
-        let head = "title Martlet \(release)\nsort-key martlet\nversion \(sequence)\n"
+        var head =
+            grubVariables + "title Martlet \(release)\nsort-key martlet\nversion \(sequence)\n"
+        if let options { head += "options \(options)\n" }
         let path = slot.kernelPath
         guard !usesEFIKey else { return head + "efi \(path)\n" }
         // Commit f33bf01b reads only `efi`, but a newer systemd-boot discards an entry with both
@@ -59,10 +79,12 @@ package struct EntryFile: Equatable, Sendable {
         let linux = value(of: "linux")
         guard let (slot, counter) = parsedName, (linux ?? value(of: "efi")) == slot.kernelPath
         else { return nil }
+        let options = value(of: "options")
         return BootEntry(
             slot: slot, release: String((value(of: "title") ?? "").trimmingPrefix("Martlet ")),
             sequence: value(of: "version").flatMap { Self.number($0[...]) } ?? 0, counter: counter,
-            usesEFIKey: linux == nil)
+            usesEFIKey: linux == nil, arguments: KernelArguments(commandLine: options ?? ""),
+            options: options)
     }
 
     private var parsedName: (slot: BootSlot, counter: BootEntry.Counter?)? {

@@ -18,11 +18,35 @@ package struct BootFailure: Equatable, Sendable {
         self.log = log
     }
 
-    /// `recorded`, unless the other slot ran out of tries without leaving a reason.
+    /// Of the running boot.
+    package init?(in table: SlotTable, reason: String, log: [String]) {
+        if table.isArgumentTrial, let entry = table.argumentTrial?.entry {
+            self.init(ofArgumentsIn: entry, reason: reason, log: log)
+        } else if let entry = table.entry(of: table.running) {
+            self.init(of: entry, reason: reason, log: log)
+        } else {
+            return nil
+        }
+    }
+
+    /// The sequence tells two failures with the same names apart.
+    private init(ofArgumentsIn entry: BootEntry, reason: String, log: [String] = []) {
+        self.init(
+            of: entry,
+            reason:
+                "with new kernel arguments (\(entry.arguments)) in entry \(entry.sequence): \(reason)",
+            log: log)
+    }
+
+    /// `recorded`, unless the other slot or new arguments ran out of tries without leaving a reason.
     package static func latest(recorded: BootFailure?, in table: SlotTable) -> BootFailure? {
-        guard let entry = table.entry(of: table.passive), entry.isOutOfTries,
+        let failed = [table.entry(of: table.passive), table.failedArguments].compactMap { $0 }
+        guard let entry = failed.filter(\.isOutOfTries).max(by: { $0.sequence < $1.sequence }),
             recorded?.release != entry.release || recorded?.sequence != entry.sequence
         else { return recorded }
+        guard entry.slot == table.passive else {
+            return BootFailure(ofArgumentsIn: entry, reason: "the boot was not confirmed")
+        }
         return BootFailure(
             of: entry,
             reason: "no try was left after \(entry.counter?.done ?? 0) unconfirmed boots: the "

@@ -21,6 +21,8 @@ package enum DiskStep: Equatable, Sendable {
     case renameEntry(from: String, to: String)
     /// Makes the entries directory and its files durable.
     case syncEntries
+    /// Durably writes `BIOSTries.blank` over the slot's file of tries.
+    case resetTries(BootSlot)
 
     /// Renames `newLoader` over the installed boot loader, and makes that durable.
     case replaceLoader

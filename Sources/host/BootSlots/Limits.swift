@@ -3,4 +3,7 @@ enum Limits {
     static let tries = 3
     /// Rounds of health checks in a row that confirm a boot. One could pass between two crashes.
     static let healthyRounds = 3
+    /// Bytes of the owner's kernel arguments. The kernel takes 2,047 in all.
+    static let addedArguments = 1_024
+    static let sector = 512
 }

@@ -32,6 +32,8 @@ package struct SlotWriter: Equatable, Sendable {
     private var plan: ArraySlice<DiskStep>
     private var progress: InstallProgress
     private let checkpoint: Int
+    private let table: SlotTable
+    private let release: String
 
     /// `saved` is the progress of an earlier installation. It is saved after every `checkpoint` bytes.
     package init(
@@ -43,6 +45,8 @@ package struct SlotWriter: Equatable, Sendable {
         progress = InstallProgress(
             slot: table.passive, content: content, offset: isResumed ? saved!.offset : 0)
         self.checkpoint = checkpoint
+        self.table = table
+        self.release = release
     }
 
     /// The bytes of the root that need not be written again.
@@ -62,9 +66,11 @@ package struct SlotWriter: Equatable, Sendable {
     }
 
     /// After the last segment. These steps make the slot bootable.
-    package mutating func finish() -> [DiskStep] {
+    package mutating func finish(image: KernelImage?) throws(SlotTable.Refusal) -> [DiskStep] {
         defer { plan = [] }
-        return plan + [.saveProgress(nil)]
+        try table.requireSupport(by: image, of: release)
+        let rest = try table.planInstall(of: release, image: image).suffix(plan.count)
+        return Array(rest) + [.saveProgress(nil)]
     }
 
     /// After a `verify` has failed: nothing in the slot can be kept.

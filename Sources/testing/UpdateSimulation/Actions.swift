@@ -105,7 +105,11 @@ extension SimulatedMachine {
                 try perform(writer.receive(part, block..<block + 1), of: release, block: block)
             }
         }
-        try perform(writer.finish(), of: release)
+        guard let steps = try? writer.finish(image: KernelImage(commandLine: "quiet")) else {
+            throw .failed("refused")
+        }
+        triesOfRelease = 0
+        try perform(steps, of: release)
         agent!.installed(
             PendingUpdate(version: bundle.version, content: bundle.content), byOperator: false,
             at: world.time)

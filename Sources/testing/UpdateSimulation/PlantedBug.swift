@@ -8,6 +8,7 @@ package enum PlantedBug: String, CaseIterable, Sendable {
     case entryBeforeVerification
     case progressBeforeSync
     case loaderNotSynced
+    case triesResetBeforeRename
 
     func apply(to steps: [DiskStep]) -> [DiskStep] {
         var steps = steps
@@ -25,6 +26,10 @@ package enum PlantedBug: String, CaseIterable, Sendable {
                 steps.swapAt(steps.count - 1, steps.count - 2)
             }
         case .loaderNotSynced: steps.removeAll { $0 == .sync(.newLoader) }
+        case .triesResetBeforeRename:
+            if case .resetTries? = steps.last {
+                steps = [steps[steps.count - 1]] + steps.dropLast()
+            }
         }
         return steps
     }

@@ -11,6 +11,8 @@ struct SimulatedDisk {
         var files = [[Int]](repeating: [Int](repeating: 0, count: rootBlocks), count: 5)
         var loader = 1
         var entries: [String: String] = [:]
+        /// The files in which GRUB counts.
+        var tries: [BootSlot: String] = [:]
     }
 
     enum Write {
@@ -60,6 +62,11 @@ struct SimulatedDisk {
     /// The name then leads to the new file's blocks, as far as they have reached the disk.
     mutating func replaceLoader() {
         (durable.loader, visible.loader) = (durable.files[4][0], visible.files[4][0])
+    }
+
+    /// Both GRUB and the updater write this sector through the cache.
+    mutating func writeTries(_ text: String, of slot: BootSlot) {
+        (durable.tries[slot], visible.tries[slot]) = (text, text)
     }
 
     /// Each cached write is lost, torn or complete.

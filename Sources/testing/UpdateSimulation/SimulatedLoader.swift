@@ -22,7 +22,8 @@ struct SimulatedLoader {
 
     init(_ files: [String: String]) {
         let parsed = files.compactMap { name, text -> Entry? in
-            let lines = text.utf8.split(separator: 0x0A)
+            let lines = text.utf8.split(separator: 0x0A).drop { !$0.starts(with: "title".utf8) }
+                .map(Array.init)
             guard name.hasSuffix(".conf"), lines.count >= 4 else { return nil }
             let counter = Self.numbers(in: name.utf8)
             return Entry(

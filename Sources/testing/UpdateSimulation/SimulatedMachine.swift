@@ -32,6 +32,8 @@ final class SimulatedMachine {
     private(set) var fallenBack: Set<Int> = []
     /// Whether the disk has changed a block since a slot was last read back.
     var isCorrupted = false
+    /// The trial boots since the last installation.
+    var triesOfRelease = 0
     private var cachedTable: SlotTable?
     var units = SimulatedUnits()
     var config = SimulatedProvisioning()
@@ -126,23 +128,66 @@ final class SimulatedMachine {
         }) {
             throw .failed("'\(entry.name)' starts data that is not release \(entry.release)")
         }
-        let entry = entries[0]
-        if let bad = entries.first(where: { $0.tries?.left == 0 }),
-            fallenBack.insert(bad.release).inserted
-        {
-            world.report.fallbacks += 1
-        }
-        disk.write(.rename(entry.name, to: entry.countedName))
-        disk.sync(nil)
+        let entry = try runLoader(entries)
+        if entry.tries != nil { try countTry() }
         (running, release, boots, cachedTable) = (entry.slot, entry.release, boots + 1, nil)
         if release == 2, world.scenario == .rollout { world.touched(.release, name) }
         try world.mayCutPower()
         guard world.behaviour(of: release, on: name) != .panics else { return powerOff() }
+        try collectTries()
         agent = UpdateAgent(
             world.policy, journal: journal, isInterrupted: progress != nil,
             seed: world.generator.next(), at: world.now)
         gate = BootGate(deadline: world.now + .seconds(3))
         if !table.isTrialBoot { try updateLoader() }
+    }
+
+    private func runLoader(_ entries: [SimulatedLoader.Entry]) throws(Interruption)
+        -> SimulatedLoader.Entry
+    {
+        guard world.bootsByBIOS() else {
+            disk.write(.rename(entries[0].name, to: entries[0].countedName))
+            disk.sync(nil)
+            return entries[0]
+        }
+        guard let (entry, tries) = SimulatedGRUB(disk: disk.durable).choice else {
+            throw .failed("GRUB finds no entry")
+        }
+        if let tries {
+            try writeTries(tries, of: entry.slot)
+            world.report.triesByBIOS += 1
+        }
+        return entry
+    }
+
+    /// A torn sector or a change of firmware loses GRUB's count. Nothing else gives a fourth try.
+    private func countTry() throws(Interruption) {
+        triesOfRelease += 1
+        if triesOfRelease > 3, world.firmware != .changing {
+            throw .failed("a release gets a fourth try")
+        }
+    }
+
+    private func writeTries(_ text: String, of slot: BootSlot) throws(Interruption) {
+        do {
+            try world.mayCutPower()
+        } catch {
+            disk.writeTries("torn", of: slot)
+            triesOfRelease = 0
+            throw error
+        }
+        disk.writeTries(text, of: slot)
+    }
+
+    /// A disk that boots only by UEFI has no GRUB, like those of commit f33bf01b.
+    private func collectTries() throws(Interruption) {
+        for slot in BootSlot.allCases where world.firmware != .uefi {
+            try perform(BIOSTries.plan(disk.visible.tries[slot] ?? "", of: slot, in: table))
+        }
+        let bad = SimulatedLoader(disk.durable.entries).entries.first { $0.tries?.left == 0 }
+        if let bad, bad.slot != running, fallenBack.insert(bad.release).inserted {
+            world.report.fallbacks += 1
+        }
     }
 
     private func runTrial() throws(Interruption) {
@@ -187,6 +232,7 @@ final class SimulatedMachine {
             case .writeTemporaryEntry(let text): change(.entry(DiskStep.temporaryEntry, text: text))
             case .renameEntry(let old, let new): change(.rename(old, to: new))
             case .syncEntries: disk.sync(nil)
+            case .resetTries(let slot): try writeTries(BIOSTries.blank, of: slot)
             case .replaceLoader: disk.replaceLoader()
             case .saveProgress(let saved): progress = saved
             }

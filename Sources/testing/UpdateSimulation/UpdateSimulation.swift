@@ -2,12 +2,13 @@
 ///
 /// The decisions are those that ship: `UpdateAgent`, `SlotWriter`, `SlotTable`, `BootGate`,
 /// `LoaderUpdate`, all of `RolloutEngine` with the health rule, and the scheduler's `Controller`. The
-/// models are the disk, which tears and forgets what was not synced, systemd-boot, the source, the
+/// models are the disk, which tears and forgets what was not synced, systemd-boot, GRUB, the source, the
 /// store, and in `Cluster/` the applications, provisioning and the operator.
 ///
 /// Checked at every step or boot:
 /// - The boot loader and every entry's content are intact, and one entry is confirmed.
 /// - The running slot is not written, and saved progress is never ahead of the disk.
+/// - A release gets three tries. By its seed, a single machine boots by UEFI, by BIOS, or by either.
 /// - A release that failed is not installed again without an order.
 /// - In a cluster, no change is begun that costs the quorum or a service's minimum, or while a machine
 ///   of another wave has the lock.
@@ -29,6 +30,7 @@ package enum UpdateSimulation {
         package var powerCuts = 0
         package var confirmations = 0
         package var fallbacks = 0
+        package var triesByBIOS = 0
         package var resumedInstallations = 0
         package var completions = 0
         package var rollbacks = 0

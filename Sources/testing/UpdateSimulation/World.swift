@@ -9,6 +9,7 @@ internal import Wire
 /// The machines, the store, the scheduler and the operator, in steps of one second.
 final class World {
     enum Behaviour { case good, unhealthy, panics }
+    enum Firmware: CaseIterable { case uefi, bios, changing }
 
     private static let lastRelease = 5
     /// From this many machines, rollouts use the default size of waves.
@@ -19,6 +20,7 @@ final class World {
     )
 
     let scenario: UpdateSimulation.Scenario
+    let firmware: Firmware
     let bug: PlantedBug?
     let rolloutBug: RolloutBug?
     private let isCalm: Bool
@@ -65,6 +67,7 @@ final class World {
     init(_ scenario: UpdateSimulation.Scenario, seed: UInt64, _ options: UpdateSimulation.Options) {
         (self.scenario, bug, rolloutBug) = (scenario, options.bug, options.rolloutBug)
         isCalm = options.isCalm
+        firmware = scenario == .machine ? Firmware.allCases[Int(seed % 3)] : .uefi
         generator = SeededGenerator(seed: seed, name: "updates")
         let drawn = scenario == .machine ? 1 : 5 + Int(generator.below(8))
         let count = scenario == .machine ? 1 : options.machines ?? drawn
@@ -188,6 +191,10 @@ final class World {
     func happens(perMillion parts: UInt64) -> Bool {
         !isCalm && (scenario == .machine || time > Self.startTime) && time < Self.faultTime
             && generator.happens(perMillion: parts)
+    }
+
+    func bootsByBIOS() -> Bool {
+        firmware == .changing ? generator.below(2) == 0 : firmware == .bios
     }
 
     func mayCutPower() throws(Interruption) {

@@ -239,7 +239,10 @@ final class AgentRunner {
         let before = view
         disk.run { state throws(UpdateError) in
             let table = try state.disk.table()
-            let plan = Result { () throws(SlotTable.Refusal) in try table.planRollback() }
+            let image = try? state.disk.kernelImage(of: table.passive)
+            let plan = Result { () throws(SlotTable.Refusal) in
+                try table.planRollback(bootsByBIOS: image != nil)
+            }
             let steps = try plan.mapError { UpdateError.refused($0) }.get()
             if let refusal = admission.refusal(toRollBack: table) { throw .refused(refusal) }
             try state.disk.perform(steps)

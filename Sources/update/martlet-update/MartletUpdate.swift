@@ -54,6 +54,11 @@ struct MartletUpdate: DaemonCommand {
                 checks: flags.healthCheck.isEmpty ? HealthCheck.defaults : flags.healthCheck,
                 units: flags.healthUnit, ownFailure: { [unowned server] in server.healthFailure },
                 on: loop)
+            do throws(UpdateError) {
+                try boot.collectBIOSTries()
+            } catch {
+                context.log.error("cannot collect the tries that GRUB has counted: \(error)")
+            }
             let disk = try DiskThread(boot, on: loop)
             let runner = AgentRunner(
                 config.policy, disk,

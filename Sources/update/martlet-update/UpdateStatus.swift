@@ -21,7 +21,7 @@ extension Updater {
         if let upload = activeUpload { return ("installing", upload.progress) }
         guard let trial else { return agentActivity }
         let failures = trial.failures.joined(separator: "; ")
-        guard trial.isOverdue, !table.hasFallback else { return ("verifying-boot", failures) }
+        guard trial.isOverdue, !table.canRevertTrial else { return ("verifying-boot", failures) }
         return ("idle", "this boot is unconfirmed, with no good slot to return to: \(failures)")
     }
 

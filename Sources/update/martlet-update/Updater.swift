@@ -36,6 +36,7 @@ final class Updater {
         runner.reboot = { [unowned self] in beginReboot(then: $0) }
         if let failure = disk.snapshot.failure { keep(failure) }
         if table.isTrialBoot { beginTrial(health, deadline) } else { updateLoader() }
+        stageArguments {}
     }
 
     var table: SlotTable { disk.snapshot.table }
@@ -85,6 +86,19 @@ final class Updater {
             case .success(let version?): note("updated the boot loader to systemd-boot \(version)")
             case .failure(let error): note("cannot update the boot loader: \(error)")
             }
+        }
+    }
+
+    private func stageArguments(then done: @escaping () -> Void) {
+        disk.run { state throws(UpdateError) in
+            try state.disk.stageArguments()
+        } then: { [self] result in
+            switch result {
+            case .success(nil): break
+            case .success(let arguments?): note("kernel arguments of the next boot: \(arguments)")
+            case .failure(let error): note("cannot apply '\(Paths.kernelArguments)': \(error)")
+            }
+            done()
         }
     }
 
@@ -181,9 +195,13 @@ final class Updater {
         runner.change({ $0.requestReboot($1) }, then: done)
     }
 
-    /// The job lets the journal be written first. Unreadable entries do not prevent the reboot.
     private func beginReboot(then done: @escaping Completion) {
         isRebooting = true
+        stageArguments { [self] in askForReboot(then: done) }
+    }
+
+    /// The job lets the journal be written first. Unreadable entries do not prevent the reboot.
+    private func askForReboot(then done: @escaping Completion) {
         disk.run { _ throws(UpdateError) in
         } then: { [self] _ in
             rebootReply = done

@@ -145,6 +145,8 @@ enum RebootOutcome: Equatable {
             self = .failed(
                 "fell back to \(running); "
                     + "version \(wanted.version) failed: \(reason)".printable)
+        } else if now.failedVersion == now.runningSlot?.version, now.failure != before.failure {
+            self = .failed("runs \(running) as before; it failed \(now.failure.printable)")
         } else if now.runningSlot?.state == .slotGood {
             self = .confirmed(slot: running)
         } else {

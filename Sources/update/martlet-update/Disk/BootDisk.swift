@@ -14,6 +14,7 @@ struct BootDisk: Sendable {
     }
 
     private let running: BootSlot
+    private let commandLine = BootDisk.text(of: Paths.commandLine)
     let runningRelease: String
     /// Of the running image, in seconds since 1970.
     let buildTime: UInt64
@@ -52,7 +53,9 @@ struct BootDisk: Sendable {
                     name: name,
                     text: String(decoding: try read("\(Paths.entries)/\(name)"), as: UTF8.self))
             }
-        return SlotTable(running: running, runningRelease: runningRelease, files: files)
+        return SlotTable(
+            running: running, runningRelease: runningRelease, files: files, commandLine: commandLine
+        )
     }
 
     func trustedKeys() throws(UpdateError) -> [ReleaseKey] {
@@ -75,7 +78,7 @@ struct BootDisk: Sendable {
     }
 
     /// A file that another thread has just removed is empty.
-    private func read(_ path: String) throws(UpdateError) -> [UInt8] {
+    func read(_ path: String) throws(UpdateError) -> [UInt8] {
         do {
             return try SmallFile.read(path, limit: Limits.smallFile)
         } catch {
@@ -180,6 +183,7 @@ struct BootDisk: Sendable {
                 try DiskFile(path(DiskStep.temporaryEntry), O_WRONLY | O_CREAT | O_TRUNC)
                     .write(Array(text.utf8), at: 0)
             case .renameEntry(let old, let new): try rename(path(old), to: path(new))
+            case .resetTries(let slot): try resetTries(of: slot)
             case .replaceLoader:
                 try rename(Paths.newLoader, to: Paths.loader)
                 try sync(try DiskFile(Paths.loader, O_RDONLY), of: .newLoader)

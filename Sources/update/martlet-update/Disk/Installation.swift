@@ -11,6 +11,7 @@ final class Installation: BundleSink {
     private let admission: ReleaseAdmission
     private var reader: BundleReader
     private var writer: SlotWriter?
+    private var image: KernelImage?
     private var outputs: [(target: DiskStep.Target, file: DiskFile)] = []
     private let pacer: Pacer?
 
@@ -38,6 +39,7 @@ final class Installation: BundleSink {
             case .segment(ReleaseManifest.Part.root, let offset, let content):
                 try write(content, of: .root, at: offset)
             case .segment(ReleaseManifest.Part.uki, let offset, let content):
+                if offset == 0 { image = KernelImage(header: content) }
                 try write(content, of: .kernel, at: offset)
             // Parts that this version does not know are skipped.
             case .segment: continue
@@ -48,7 +50,14 @@ final class Installation: BundleSink {
     /// Makes the slot bootable.
     func finish() throws(UpdateError) {
         try reader.requireEnd()
-        for step in writer!.finish() { try perform(step) }
+        let steps: [DiskStep]
+        do {
+            steps = try writer!.finish(image: image)
+        } catch {
+            try disk.perform(SlotWriter.discard)
+            throw .refused(error)
+        }
+        for step in steps { try perform(step) }
     }
 
     /// Whatever can be refused from the header is refused here, before the first step.

@@ -44,12 +44,12 @@ final class TrialBoot {
 
     private func decide(_ failures: [String]) {
         self.failures = failures
-        let hasFallback = disk.snapshot.table.hasFallback
+        let hasFallback = disk.snapshot.table.canRevertTrial
         switch gate.step(failures: failures, hasFallback: hasFallback, at: loop.now) {
         case .wait: timer?.start(after: Limits.healthInterval)
         case .confirm: confirm()
         case .fallBack(let reason):
-            log.error("\(reason); falling back to the other slot")
+            log.error("\(reason); falling back")
             BootLog.read(previous: false, on: loop) { self.fallBack(reason, lines: $0) }
         case .stay(let reason):
             log.error("\(reason); not rebooting, because the other slot has no good release")
@@ -76,8 +76,7 @@ final class TrialBoot {
         disk.run { state throws(UpdateError) in
             let table = try state.disk.table()
             // The reason is optional: a full state partition must not prevent the fallback.
-            try? state.disk.record(
-                table.entry(of: table.running).map { .init(of: $0, reason: reason, log: lines) })
+            try? state.disk.record(BootFailure(in: table, reason: reason, log: lines))
             try state.disk.perform(table.planMarkBad())
         } then: { [self] result in
             if case .failure(let error) = result {
