@@ -669,6 +669,7 @@ let package = Package(
         tests(
             "RolloutEngineTests", ["RolloutEngine", "Placement", "Base", "ClusterModel", "Wire"]),
         tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
+        tests("InstallerTests", ["Installer", "BootSlots"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),
         tests("HouseTests", []),
     ],

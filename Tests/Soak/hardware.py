@@ -57,8 +57,8 @@ def main(folder):
         "rm /var/lib/martlet/provision/user-data"
     )
     install = (
-        "martlet install /dev/sda --cloud-config http://10.0.2.100/installed && echo installed at $private_ipv4; "
-        "martlet install /dev/sda"
+        "martlet install /dev/sda --cloud-config http://10.0.2.100/installed --kernel-arguments no_timer_check "
+        "&& echo installed at $private_ipv4; martlet install /dev/sda"
     )
     routes = {"/live": config(install), "/installed": config(report, "hostname: larch\nswap: {size: 16M}\n")}
     with serving(routes) as (url, _):
@@ -72,10 +72,11 @@ def main(folder):
     assert "result: larch /dev/sda2 /var/swapfile 1" in boot_from_disk(folder)
     print("ok the installed disk boots")
 
-    credential = base64.b64encode(config("echo from the credential").encode()).decode()
+    script = "test -e /sys/firmware/efi || echo from the credential: $(grep -o 'martlet.added.*' /proc/cmdline)"
+    credential = base64.b64encode(config(script).encode()).decode()
     smbios = f"type=11,value=io.systemd.credential.binary:martlet.user-data={credential}"
-    assert "from the credential" in boot_from_disk(folder, "-smbios", smbios)
-    print("ok user data in an SMBIOS credential")
+    assert "from the credential: martlet.added=1 no_timer_check" in boot(folder, "-smbios", smbios)
+    print("ok it boots by BIOS too, with its kernel argument and user data in an SMBIOS credential")
 
     (folder / "user-data").write_text(config("echo from the drive"))
     subprocess.run(["mkfs.vfat", "-C", "-n", "CIDATA", folder / "seed", "2048"], check=True, capture_output=True)

@@ -20,7 +20,7 @@ package struct InstallVerb: Verb {
             "install", "Install the running release on a disk.",
             more: """
                 Run it as root on a machine that has booted Martlet by PXE or from a USB drive. The disk \
-                boots by UEFI. A disk that is in use is always refused, and one that has data is refused \
+                boots by UEFI and by BIOS. A disk that is in use is always refused, and one that has data is refused \
                 without --wipe.
                 """)
     }
@@ -30,6 +30,10 @@ package struct InstallVerb: Verb {
         help: ArgumentHelp(
             "The cloud-config of the installed machine: a file, a URL or '-'.", valueName: "file"))
     package var cloudConfig: String?
+    @Option(
+        help: ArgumentHelp(
+            "Arguments to add to the installed machine's kernel command line.", valueName: "text"))
+    package var kernelArguments: String?
     @Flag(help: "Erase the partitions and file systems that the disk has.") package var wipe = false
     @Flag(help: "With --wipe, do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
@@ -39,16 +43,12 @@ package struct InstallVerb: Verb {
         let text = try cloudConfig.map { (file) throws(CommandError) in try validText(file, session)
         }
         let installer = Installer(disk: disk, on: session.loop)
-        let found = try withCommandError { () throws(Diagnostic) in try installer.inspect() }
-            .joined(separator: ", ")
-        guard found.isEmpty || wipe else {
-            throw .failed(
-                "cannot install on '\(disk)': it has data (\(found)). To erase all of it, add --wipe"
-            )
+        let (plan, data) = try withCommandError { () throws(Diagnostic) in
+            try installer.prepare(
+                userData: text, kernelArguments: kernelArguments ?? "", mayWipe: wipe)
         }
-        _ = try withCommandError { () throws(Diagnostic) in try installer.runningRelease() }
-        if !found.isEmpty { try session.confirm(yes, "erase '\(disk)' with its data (\(found))") }
-        try withCommandError { () throws(Diagnostic) in try installer.install(userData: text) }
+        if let data { try session.confirm(yes, "erase '\(disk)' with its data (\(data))") }
+        try withCommandError { () throws(Diagnostic) in try installer.install(plan) }
         session.print(
             Rendering.object([("installed", .string(disk))]),
             or: "installed on '\(disk)'. Remove the boot medium, and reboot from this disk")

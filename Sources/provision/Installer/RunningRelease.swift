@@ -1,0 +1,23 @@
+package import BootSlots
+
+/// The release that an installation copies.
+package struct RunningRelease: Equatable, Sendable {
+    /// The block device with the root file system and its hash tree.
+    static let root = "/run/martlet-boot/root"
+    /// A machine that runs from memory has no such file.
+    static let slotFile = "/run/martlet-boot/slot"
+
+    let version: String
+    /// The path of the unified kernel image.
+    let kernel: String
+    package var image: KernelImage?
+
+    /// The arguments are the texts of os-release and of `slotFile`.
+    package init(osRelease: String, slot: String) {
+        let line = osRelease.split(separator: "\n").first { $0.hasPrefix("VERSION_ID=") }
+        version = String((line ?? "").trimmingPrefix("VERSION_ID=")).filter { $0 != "\"" }
+        kernel =
+            BootSlot(rawValue: String(slot.prefix(1))).map { "/efi" + $0.kernelPath }
+            ?? "/run/martlet-boot/kernel.efi"
+    }
+}
