@@ -51,6 +51,15 @@ def test_boots_slot_a(image):
     assert f"IMAGE_ID=martlet\nIMAGE_VERSION={image.version}\n" in image.text("usr/lib/os-release")
 
 
+def test_has_grub_where_no_partition_can_be(image):
+    boot, core = ((image.tree / "usr/lib/martlet/bios" / name).read_bytes() for name in ("boot.img", "core.img"))
+    first_usable = json.loads(run("sfdisk", "--json", image.disk).stdout)["partitiontable"]["firstlba"]
+    with open(image.disk, "rb") as disk:
+        gap = disk.read(first_usable * 512)
+    assert gap.startswith(boot) and gap[boot[0x5C] * 512 :].startswith(core)
+    assert (image.esp / "grub/grub.cfg").exists()
+
+
 def test_the_kernel_command_line_has_the_slots_root_hash(image):
     uki = (image.esp / "EFI/martlet/a.efi").read_bytes()
     size, root_hash = re.search(rb"panic=-1 martlet\.verity=(\d+),(\w{64}),", uki).groups()
