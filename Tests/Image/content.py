@@ -47,7 +47,8 @@ def test_boots_slot_a(image):
     entry = (image.esp / "loader/entries/martlet-a.conf").read_text()
     kernel = "/EFI/martlet/a.efi"
     keys = f"linux {kernel}\nefi\f {kernel}\n# For earlier releases:\fefi {kernel}\n"
-    assert entry == f"# GRUB Environment Block\nsequence=1\ntitle Martlet {image.version}\nsort-key martlet\nversion 1\n{keys}"
+    for_grub = "# GRUB Environment Block\nsequence=1\n"
+    assert entry == f"{for_grub}title Martlet {image.version}\nsort-key martlet\nversion 1\n{keys}"
     assert f"IMAGE_ID=martlet\nIMAGE_VERSION={image.version}\n" in image.text("usr/lib/os-release")
 
 

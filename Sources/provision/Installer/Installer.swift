@@ -119,7 +119,11 @@ package struct Installer {
     }
 
     private func run(_ command: [String], _ purpose: String) throws(Diagnostic) {
-        try Subprocess(command, timeout: Installer.timeout, on: loop).check(purpose)
+        let done = Subprocess(command, timeout: Installer.timeout, on: loop)
+        guard done.status != 0 else { return }
+        // systemd-repart draws a progress bar, with carriage returns, before it names the cause.
+        let cause = done.errors.split { $0 == "\r" }.last ?? ""
+        throw Diagnostic(.error, "cannot \(purpose): \(cause)")
     }
 
     private func words(_ command: String...) throws(Diagnostic) -> [String] {
