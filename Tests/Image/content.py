@@ -104,6 +104,32 @@ def test_no_needed_library_was_trimmed(image):
     assert needed - {path.name for path in image.paths} == set()
 
 
+def test_has_the_drivers_of_the_platforms(image):
+    (kernel,) = os.listdir(image.tree / "usr/lib/modules")
+    cards = "bonding 8021q bridge vmxnet3 ena gve idpf mana hv_netvsc"
+    disks = "vmw_pvscsi virtio_scsi ahci ata_piix sd_mod sr_mod loop dm-crypt fs-iso9660 fs-udf fs-xfs fs-nfs4 fs-cifs"
+    query = ["modprobe", "--set-version", kernel, "--show-depends", "--all"]
+    run("chroot", image.tree, *query, *cards.split(), *disks.split())
+    initrd = image.slot.with_name("initrd")
+    run("objcopy", "-O", "binary", "--only-section=.initrd", image.esp / "EFI/martlet/a.efi", initrd)
+    names = run("sh", "-c", 'zstd -dc "$0" | cpio --list', initrd).stdout
+    assert {"pci-hyperv", "hv_storvsc", "vmw_pvscsi", "virtio_scsi"} <= set(re.findall(r"storage/\d+-(.+)\.ko", names))
+
+
+def test_has_the_single_programs_without_setuid(image):
+    for program in ("sbin/mount.nfs", "sbin/mount.nfs4", "sbin/mount.cifs", "bin/vmware-rpctool"):
+        assert stat.S_IMODE((image.tree / "usr" / program).stat().st_mode) == 0o755, program
+
+
+def test_only_code_that_unwinds_has_unwind_tables(image):
+    def has_tables(path):
+        return " FDE " in run("readelf", "--debug-dump=frames,no-follow-links", image.tree / "usr" / path).stdout
+
+    libraries = [f"lib/x86_64-linux-gnu/{name}" for name in ("libc.so.6", "libgcc_s.so.1", "libstdc++.so.6")]
+    assert all(map(has_tables, [*libraries, "lib/podman/aardvark-dns"]))
+    assert not has_tables("bin/ls")
+
+
 def test_has_nothing_of_the_build_machine(image):
     assert not os.path.lexists(image.tree / "etc/hostname")
     assert not os.path.lexists(image.tree / "etc/apt")

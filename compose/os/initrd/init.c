@@ -16,20 +16,30 @@
 enum {
     poll_interval_us = 50 * 1000,
     polls_before_storage_modules = 4,
-    max_polls = 400,
+    polls_per_second = 1000 * 1000 / poll_interval_us,
+    seconds_before_notice = 5,
+    seconds_for_disk = 300,
+    // Once a disk with slots is there, the slot is more likely to be damaged than late.
+    seconds_for_slot = 20,
     seconds_before_reboot = 3,
 };
+
+// The kernel log reaches every console; stderr reaches only the last.
+static void announce(const char *problem, const char *reaction) {
+    char line[600];
+    int log = open("/dev/kmsg", O_WRONLY);
+    int length = snprintf(line, sizeof line, "<2>martlet-initrd: %s; %s\n", problem, reaction);
+    if (write(log, line, length) < 0) fputs(line, stderr);
+    close(log);
+}
 
 void fail(const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
-    char message[512], line[600];
+    char message[512];
     vsnprintf(message, sizeof message, format, arguments);
     va_end(arguments);
-    // The kernel log reaches every console; stderr reaches only the last.
-    int log = open("/dev/kmsg", O_WRONLY);
-    int length = snprintf(line, sizeof line, "<2>martlet-initrd: %s; rebooting\n", message);
-    if (write(log, line, length) < 0) fputs(line, stderr);
+    announce(message, "rebooting");
     sync();
     sleep(seconds_before_reboot);
     reboot(RB_AUTOBOOT);
@@ -64,7 +74,6 @@ static void load_modules(const char *pattern) {
     globfree(&files);
 }
 
-// The initrd's files stay in RAM unless they are deleted.
 static void delete_files(const char *pattern) {
     glob_t files;
     if (glob(pattern, 0, NULL, &files) != 0) return;
@@ -73,23 +82,38 @@ static void delete_files(const char *pattern) {
 }
 
 // Both slots may hold the same release, so the boot loader's entry decides when there is one.
+static char find_slot(char selected, const struct verity *verity, struct partition *root) {
+    for (char slot = 'a'; slot <= 'b'; slot++) {
+        char label[32];
+        snprintf(label, sizeof label, "martlet-root-%c", slot);
+        if ((!selected || selected == slot) && find_partition(label, NULL, verity, root)) return slot;
+    }
+    return 0;
+}
+
 static char wait_for_slot(const struct verity *verity, struct partition *root) {
     char selected = selected_slot();
-    for (int poll = 0; poll < max_polls; poll++) {
-        for (char slot = 'a'; slot <= 'b'; slot++) {
-            char label[32];
-            snprintf(label, sizeof label, "martlet-root-%c", slot);
-            if ((!selected || selected == slot) && find_partition(label, NULL, verity, root)) return slot;
-        }
+    for (int poll = 0, polls_with_disk = 0; polls_with_disk < seconds_for_slot * polls_per_second; poll++) {
+        char slot = find_slot(selected, verity, root);
+        if (slot) return slot;
         if (poll == polls_before_storage_modules) load_modules("/storage/*");
+        if (find_slot(0, NULL, root)) {
+            polls_with_disk++;
+        } else if (poll == seconds_before_notice * polls_per_second) {
+            announce("the boot disk has not appeared", "waiting up to 5 minutes");
+        } else if (poll >= seconds_for_disk * polls_per_second) {
+            fail("there is no boot disk, or the image has no driver for its controller");
+        }
         usleep(poll_interval_us);
     }
     fail("no root slot holds the file system with the hash %s", verity->root_hash);
 }
 
 static void switch_root(void) {
+    // The initrd's files stay in RAM unless they are deleted.
     delete_files("/boot/*");
     delete_files("/storage/*");
+    delete_files("/watchdog/*");
     unlink("/init");
     mount_or_fail("/dev", "/sysroot/dev", NULL, MS_MOVE, NULL);
     mount_or_fail("/proc", "/sysroot/proc", NULL, MS_MOVE, NULL);
@@ -134,6 +158,14 @@ static struct partition sibling(const struct partition *root, const char *label)
     return found;
 }
 
+// FAT has no journal, and the boot loader writes to it too, so it is checked at every boot.
+static void mount_esp(const char *device, unsigned long flags) {
+    check_file_system("/usr/sbin/fsck.fat", device);
+    mount_or_fail(device, "/efi", "vfat", flags | MS_NOATIME, "umask=0077");
+    // The check saves lost clusters in these files, which would take the room of the next kernel.
+    delete_files("/efi/FSCK[0-9][0-9][0-9][0-9].REC");
+}
+
 static void boot_from_disk(unsigned long esp_flags) {
     struct verity verity = verity_argument("/proc/cmdline");
     struct partition root;
@@ -141,7 +173,7 @@ static void boot_from_disk(unsigned long esp_flags) {
     enter_root(root.device, &verity);
     record_slot(slot);
     mount_state(sibling(&root, "martlet-state").device);
-    mount_or_fail(sibling(&root, "martlet-esp").device, "/efi", "vfat", esp_flags | MS_NOATIME, "umask=0077");
+    mount_esp(sibling(&root, "martlet-esp").device, esp_flags);
 }
 
 int main(int count, char **arguments) {
@@ -150,6 +182,7 @@ int main(int count, char **arguments) {
     mount_or_fail("proc", "/proc", "proc", no_programs, NULL);
     mount_or_fail("sysfs", "/sys", "sysfs", no_programs, NULL);
     load_modules("/boot/*");
+    if (access("/dev/watchdog0", F_OK) != 0) load_modules("/watchdog/*");
     mount("efivarfs", "/sys/firmware/efi/efivars", "efivarfs", no_programs, NULL);
 
     if (is_live()) boot_from_memory();

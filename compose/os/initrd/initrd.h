@@ -41,6 +41,8 @@ bool holds_hash_tree(const char *device, const struct verity *verity);
 const char *open_verity(const char *device, const struct verity *verity);
 
 // state.c
+// Repairs a file system with this fsck program of the slot.
+void check_file_system(const char *program, const char *device);
 // Mounts /var and the folders that live in it. The root must be the slot's by now.
 // Without a device they are in memory.
 void mount_state(const char *device);

@@ -14,11 +14,11 @@ static void make_folder(const char *path, mode_t mode) {
     if (mkdir(path, mode) != 0 && errno != EEXIST) fail("cannot create '%s': %m", path);
 }
 
-// Nobody can answer questions here. What `e2fsck -p` cannot repair, the mount gets to judge.
-static void check_file_system(const char *device) {
+// Nobody can answer questions here. What `-p` cannot repair, the mount gets to judge.
+void check_file_system(const char *program, const char *device) {
     pid_t child = fork();
     if (child == 0) {
-        execl("/usr/sbin/e2fsck", "e2fsck", "-p", device, (char *)NULL);
+        execl(program, program, "-p", device, (char *)NULL);
         _exit(127);
     }
     if (child > 0) waitpid(child, NULL, 0);
@@ -32,7 +32,7 @@ static void bind_folder(const char *target, mode_t mode) {
 }
 
 void mount_state(const char *device) {
-    if (device) check_file_system(device);
+    if (device) check_file_system("/usr/sbin/e2fsck", device);
     if (device) mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
     else mount_or_fail("tmpfs", "/var", "tmpfs", MS_NOATIME, "mode=755,size=75%");
     make_folder(STATE, 0700);

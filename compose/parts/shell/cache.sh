@@ -31,7 +31,7 @@ cached() (
 
 # Prints the folder that compose/os/bootstrap fills.
 debian_packages() {
-    cached "debian-$(hash_files compose/os/{bootstrap,sources.sh,packages})" "$root/compose/os/bootstrap"
+    cached "debian-$(hash_files compose/os/{bootstrap,sources.sh,packages,programs})" "$root/compose/os/bootstrap"
 }
 
 # base_system [cloud|generic]: prints the folder that compose/os/make-base fills.
@@ -42,7 +42,7 @@ base_system() {
     if [[ $flavor == generic ]]; then
         kernel=$(cached "kernel-${debian##*-}" "$root/compose/os/download-kernel" linux-image-amd64) || exit
     fi
-    local inputs=(compose/os/{bootstrap,sources.sh,packages,make-base,removed,modules,modules-generic,initrd})
+    local inputs=(compose/os/{bootstrap,sources.sh,packages,programs,make-base,clear-unwind-tables,removed,modules{,-generic},initrd})
     cached "base-$flavor-$(hash_files "${inputs[@]}")" \
         "$root/compose/os/make-base" "$debian" "$kernel" "$flavor"
 }

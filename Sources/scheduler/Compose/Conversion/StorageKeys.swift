@@ -86,7 +86,7 @@ extension ServiceConverter {
         if let type = definition["driver_opts"]?["type"], type.scalar != "tmpfs" {
             warn(
                 "the volume '\(volume)' needs machines that can mount '\(try type.text())'; "
-                    + "Martlet's image has neither NFS nor CIFS",
+                    + "Martlet's image has NFS and CIFS",
                 type)
         }
     }
