@@ -40,7 +40,8 @@ boot_machine() {
     local folder=$vms/$1 number key arguments
     number=$(<"$folder/number")
     key=$(base64 -w 0 "$vms/.ssh-key.pub")
-    arguments=(
+    mapfile -t arguments < <(printf %s "${MARTLET_VM_QEMU:-}")
+    arguments+=(
         -name "$1" -m "$(<"$folder/memory")" -monitor pipe:monitor
         -netdev "tap,id=net,ifname=tap$number,script=no,downscript=no"
         -device "virtio-net-pci,netdev=net,romfile=,mac=$(mac_address "$number")"
