@@ -14,13 +14,17 @@ def is_healthy():
     return subprocess.run(status, capture_output=True, check=False).returncode == 0
 
 
-def main():
+def member_config():
     init = [MARTLET, "cluster", "init", FOLDER / "cluster", "--member=n1=10.99.0.1", "--no-install"]
     subprocess.run(init, check=True, capture_output=True)
+    return FOLDER / "cluster" / "member.yaml"
+
+
+def main():
     update = bundle("2")
     vm("down")
     try:
-        vm("up", "1", "--image", image("1"), "--config", FOLDER / "cluster" / "member.yaml")
+        vm("up", "1", "--image", image("1"), "--config", member_config())
         until("the cluster is healthy", is_healthy, patience=900)
         settled()
         # An emulated processor does not keep up with the rig's rate.
@@ -31,4 +35,5 @@ def main():
         vm("down")
 
 
-main()
+if __name__ == "__main__":
+    main()
