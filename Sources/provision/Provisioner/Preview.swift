@@ -1,5 +1,5 @@
 internal import CloudConfig
-package import DataSources
+package import PlatformData
 
 /// `martlet provision plan`.
 extension Provisioner {
@@ -28,7 +28,7 @@ extension Provisioner {
             if isLive { try checkPrivileges() }
             try loadState()
             isTrial = asTrial
-            metadata = data.metadata ?? metadata
+            metadata = data.metadata?.replacing(metadata) ?? metadata
             guard let change = try prepare(text, reading, .manual) else { return (outcome, []) }
             outcome.diagnostics += change.diagnostics
             guard !change.hasErrors else { return (outcome, []) }
@@ -42,7 +42,7 @@ extension Provisioner {
         }
     }
 
-    private func summaries(of change: Change) throws(Diagnostic) -> [String] {
+    private func summaries(of change: PlannedChange) throws(Diagnostic) -> [String] {
         let requests = UnitRequests(
             isLive ? change.config.units : [], changed: change.changedUnits,
             log: try records.commandLog())

@@ -21,7 +21,9 @@ extension Provisioner {
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
-    private static let keptRecords = ["user-data", "source", "reset"]
+    private static let keptRecords = [
+        "user-data", "custom-data", "source", "platform-network", "reset",
+    ]
 
     /// With `newName`, the machine also gets a new ID, and its volumes are set aside.
     package func reset(reboots: Bool, newName: String? = nil) -> Outcome {
@@ -63,7 +65,7 @@ extension Provisioner {
         if let identity {
             // Without its key but with the original's name, a member could join in the original's place.
             try assume(identity)
-        } else if tree.exists(Provisioner.bootMarker) {
+        } else if records.has(.booted) {
             // Where the boot provisions the machine, it also names it.
             paths.append(Paths.hostName)
         }
