@@ -47,6 +47,14 @@ def joined(profile, **variables):
         yield machine
 
 
+def await_startup(machine):
+    def final_state():
+        state = machine.ssh("sudo systemctl is-system-running --wait").stdout.strip()
+        return state in ("running", "degraded") and state
+
+    assert until("the boot has ended", final_state, PATIENCE, pause=5) == "running", machine.run("systemctl --failed")
+
+
 def check_worker(machine):
     def is_online():
         return any(row["machine"] == NAME and row["there"] for row in query("machine", "list") or [])
@@ -54,7 +62,7 @@ def check_worker(machine):
     def is_reached():
         return martlet("machine", "shell", NAME, "--", "hostname", code=None).stdout.strip() == NAME
 
-    machine.run("systemctl is-system-running --wait || ! systemctl --failed")
+    await_startup(machine)
     until("the machine has joined", is_online, PATIENCE, pause=2)
     until("the operator reaches it", is_reached, pause=2)
     assert PRIVATE in (listed := martlet("machine", "list").stdout), listed
@@ -112,7 +120,8 @@ def test_digitalocean_and_a_reboot_without_metadata():
 def test_digitalocean_without_user_data_joins_as_in_the_manual():
     worker = new_cluster()
     with booted("digitalocean-dhcp", "") as machine:
-        machine.run("systemctl is-system-running --wait; sudo martlet machine reset --local --no-reboot --yes")
+        await_startup(machine)
+        machine.run("sudo martlet machine reset --local --no-reboot --yes")
         machine.run("sudo martlet provision apply -", stdin=worker)
         check_worker(machine)
         machine.reboot()
