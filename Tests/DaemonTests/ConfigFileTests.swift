@@ -52,6 +52,7 @@ struct ConfigFileTests {
     @Test(arguments: [
         ("data", "store.conf:1: expected 'key = value'"),
         ("\n\n= x", "store.conf:3: invalid key ''; use lower-case letters, digits and '-'"),
+        ("data https://ops:secret@example.org/?a=b", "store.conf:1: expected 'key = value'"),
         ("Data = x", "store.conf:1: invalid key 'Data'; use lower-case letters, digits and '-'"),
         ("data =", "store.conf:1: 'data' has no value"),
         ("data = # x", "store.conf:1: 'data' has no value"),

@@ -126,7 +126,8 @@ package struct ConfigFile: Equatable, Sendable {
         }
         let line = ConfigFile.trim(Substring(text))
         guard !line.isEmpty, !line.hasPrefix("#") else { return nil }
-        guard let equals = line.firstIndex(of: "=") else {
+        // The '=' may be in a URL's query, and what precedes it must then not be quoted as a key.
+        guard let equals = line.firstIndex(of: "="), !line[..<equals].contains("://") else {
             throw fault(number, "expected 'key = value'")
         }
         let key = String(ConfigFile.trim(line[..<equals]))
