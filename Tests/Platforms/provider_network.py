@@ -95,7 +95,7 @@ def provider_network(cards, folder):
     """Inside the block, this thread is on the provider's router. The cards' ports are tap0, tap1, and so on."""
     dnsmasq = ["dnsmasq", "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file", "--user=root", "--no-ping"]
     dnsmasq += ["--no-resolv", "--no-hosts", "--local=/#/", f"--host-record={KNOWN_NAME},{NAME_SERVER}"]
-    dnsmasq += ["--dhcp-authoritative", "--leasefile-ro", f"--log-facility={folder}/dnsmasq.log"]
+    dnsmasq += ["--group=root", "--dhcp-authoritative", "--leasefile-ro", f"--log-facility={folder}/dnsmasq.log"]
     with new_namespace():
         make_router()
         for index, card in enumerate(cards):
