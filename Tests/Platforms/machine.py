@@ -56,7 +56,9 @@ def device_options(profile, sources):
     for device in (*profile.disk[:-1], f"{profile.disk[-1]},drive=disk,bootindex=0"):
         yield from ("-device", device)
     if sources.cd:
-        yield from ("-drive", "if=none,id=cd,media=cdrom,format=raw,file=cd.iso", "-device", "ide-cd,drive=cd")
+        # Under OVMF the kernel finds no drive on the IDE controller.
+        bus = "scsi" if profile.firmware == "uefi" else "ide"
+        yield from ("-drive", "if=none,id=cd,media=cdrom,format=raw,file=cd.iso", "-device", f"{bus}-cd,drive=cd")
     for index in range(len(profile.cards)):
         yield from ("-netdev", f"tap,id=card{index},ifname=tap{index},script=no,downscript=no")
         yield from ("-device", f"{profile.card_model},netdev=card{index},romfile=,mac={MACS[index]}")

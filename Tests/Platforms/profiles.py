@@ -88,8 +88,9 @@ PROFILES = {
     "proxmox": Profile(
         "proxmox", stand_ins.proxmox, "bios", VIRTIO_SCSI, "QEMU", "Standard PC (i440FX + PIIX, 1996)", cards=(STATIC,)
     ),
+    # OVMF has no driver for PVSCSI.
     "vmware": Profile(
-        "vmware", stand_ins.vmware, "uefi", PVSCSI, "VMware, Inc.", "VMware7,1", card_model="vmxnet3", cards=(STATIC,)
+        "vmware", stand_ins.vmware, "bios", PVSCSI, "VMware, Inc.", "VMware7,1", card_model="vmxnet3", cards=(STATIC,)
     ),
 }
 PROFILES |= {
