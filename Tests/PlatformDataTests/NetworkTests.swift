@@ -97,6 +97,7 @@ import Testing
 
     @Test(arguments: [
         ("ethernets: {a: [", "invalid YAML"),
+        ("ethernets:\n\ta: {}", "indent with spaces, not tabs"),
         ("ethernets: [a]", "line 2: 'ethernets' must be a mapping"),
         ("ethernets: {a: {addresses: [192.0.2.300/24]}}", "not '192.0.2.300/24'"),
         ("ethernets: {a: {addresses: [192.0.2.3/33]}}", "must be an IP address"),

@@ -104,6 +104,7 @@ def serving(routes, failures=0, address=("127.0.0.1", 0)):
             requests.append((self.command, self.path, sent.decode()))
             body = routes.get(self.path if self.command == "GET" else f"{self.command} {self.path}")
             status = refusal(routes, self.command, self.path, self.headers) or (404 if body is None else 200)
+            status = body if isinstance(body, int) else status
             status = 503 if len(requests) <= failures else status
             body = b"" if status != 200 else body if isinstance(body, bytes) else body.encode()
             self.send_response(status)

@@ -65,6 +65,17 @@ def test_network_settings_are_replaced_only_by_valid_ones(processes):
     assert file not in tree
 
 
+def test_a_seed_that_refuses_its_network_settings_does_not_remove_them(processes):
+    tree, file = blank(processes), "etc/systemd/network/80-platform-eth0.network"
+    routes = {"/user-data": TEXT % "seed", "/meta-data": "local-hostname: larch"}
+    with serving(routes) as (url, _):
+        tree.write("sys/class/dmi/id/product_serial", f"ds=nocloud;s={url}/\n")
+        for answer in ["version: 2\nethernets: {eth0: {addresses: [192.0.2.5/24]}}\n", 403, 404]:
+            routes["/network-config"] = answer
+            shown = tree.run("apply", "--source", "auto")
+            assert (file in tree, "HTTP status" in shown) == (answer != 404, answer == 403), shown
+
+
 def test_a_failing_service_is_an_error_and_not_empty_user_data(processes):
     tree = blank(processes)
     with serving({}) as (url, _):

@@ -36,7 +36,7 @@ extension DataSources {
                 let isFinal =
                     error.description.hasPrefix("HTTP status 4")
                     && !error.description.hasSuffix("429")
-                if isFinal, isOptional { return .done(nil) }
+                if isOptional, error.description == "HTTP status 404" { return .done(nil) }
                 return isFinal ? .failed(error.description) : .again(error.description)
             }
         }

@@ -20,7 +20,8 @@ struct Field {
         do throws(YAML.Fault) {
             return try YAML.documents(text, onDuplicate: { _ in }).first.map { Field($0) }
         } catch {
-            throw Diagnostic(.error, line: error.line, "invalid YAML: \(error.message)")
+            throw Diagnostic(
+                .error, line: error.line, "invalid YAML: \(error.message)\(error.hint(in: text))")
         }
     }
 

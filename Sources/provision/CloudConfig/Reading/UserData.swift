@@ -78,7 +78,7 @@ struct UserData {
                 text, allowsBinary: true, firstLine: line,
                 onDuplicate: { duplicates.lines.append($0.line) })
         } catch {
-            let hint = UserData.hint(lines.prefix(max(0, error.line - line + 1)).suffix(2))
+            let hint = error.hint(in: text, firstLine: line)
             throw Diagnostic(
                 .error, line: error.line, "invalid YAML: \(UserData.describe(error))\(hint)")
         }
@@ -192,15 +192,6 @@ struct UserData {
                     "a control character is not allowed; use 'encoding: base64' for binary data")
             }
         }
-    }
-
-    /// Names the invisible causes of a syntax error in `lines`.
-    private static func hint(_ lines: ArraySlice<ArraySlice<UInt8>>) -> String {
-        if lines.last?.prefix(while: { $0 <= 0x20 }).contains(0x09) == true {
-            return "; indent with spaces, not tabs"
-        }
-        let hasNoBreakSpace = lines.contains { $0.contains([0xC2, 0xA0]) }
-        return hasNoBreakSpace ? "; replace the no-break space (U+00A0) in or before this line" : ""
     }
 
     /// An unquoted secret that starts with `*` or `!` is read as an alias or a tag, which the YAML
