@@ -200,6 +200,25 @@ extension ControllerHarness {
         #expect(left == ["\(home)/a.service", "\(home)/b.service"])
     }
 
+    @Test(arguments: [
+        (2, "Port=1", true), (3, "Port=1", false), (3, "Minimum=2", true), (2, "", false),
+    ])
+    func aRebootWaitsForAnInstanceWhoseMachineIsOffline(count: Int, service: String, waits: Bool)
+        throws
+    {
+        var cluster = ControllerHarness.three()
+        try cluster.start(
+            "db@", withData + "Count=\(count)\nConflicts=db@*\n[X-Service]\n\(service)")
+        let (home, other) = (cluster.places("db@1")[0], cluster.places("db@2")[0])
+        try cluster.lose(other)
+        cluster.controller.set(reboot: .init(asked: 1), of: home, at: cluster.now)
+        try cluster.settle()
+        #expect((cluster.reboots[home]?.granted == 0) == waits)
+        #expect(cluster.reboots[home]?.reason.contains("'db@2.service' is back") == waits)
+        try cluster.change(other) { _ in }
+        #expect(cluster.reboots[home]?.granted ?? 0 > 0)
+    }
+
     @Test func instancesThatFollowTheFirstShareItsMachine() throws {
         var cluster = ControllerHarness.three()
         try cluster.want("web@.service", "v1", withData + "Count=3\nMachineOf=web@1.service")

@@ -12,7 +12,7 @@ import UpdateSimulation
         ] {
             #expect(reports.contains { $0[keyPath: count] > 0 })
         }
-        #expect(reports.contains { $0.triesByBIOS > 0 } == (scenario == .machine))
+        #expect(reports.contains { $0.triesByBIOS > 0 })
         #expect(UpdateSimulation.run(scenario, seed: 1) == reports[0])
     }
 

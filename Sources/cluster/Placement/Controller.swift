@@ -403,13 +403,19 @@ package struct Controller: Equatable, Sendable {
         for machine in reboots.grantLocks(at: now) { tell(of: machine, at: now) }
         for machine in reboots.draining {
             // A unit with data and no standby copy stops with its machine, and starts there again.
-            let left = placement.units(toMoveFrom: machine).filter {
+            let units = placement.units(toMoveFrom: machine)
+            let left = units.filter {
                 placement.anchor(of: $0, on: machine) == nil
             }
             let deadline = reboots.drainDeadline(of: machine)
             let waits = now < deadline && reboots.drains(machine)
             let first = waits ? left.first : nil
-            if waits, first != nil || !reboots.volumeWaits.isEmpty { wake(at: deadline) }
+            let absence =
+                waits && first == nil
+                ? units.compactMap { absenceReason(for: $0, on: machine) }.first : nil
+            if waits, first != nil || absence != nil || !reboots.volumeWaits.isEmpty {
+                wake(at: deadline)
+            }
             let successor = first.flatMap { unit in
                 placement.statuses(of: unit).first {
                     $0.machine != machine && $0.assigned?.target == .running
@@ -417,7 +423,7 @@ package struct Controller: Equatable, Sendable {
             }
             let note = reboots.updateDrain(
                 machine, left: first?.description, successor: successor?.machine,
-                count: left.count, waitsForVolumes: waits, clock: clock)
+                count: left.count, waitsForVolumes: waits, absence: absence, clock: clock)
             if let note { decisions.append(.noteReboot(machine, note)) }
         }
     }

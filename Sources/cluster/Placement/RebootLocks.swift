@@ -129,11 +129,12 @@ package struct RebootLocks: Equatable, Sendable {
     }
 
     /// Updates the request of a draining machine, which still runs `count` units including `left`.
-    /// `successor` is the machine on which that one is starting.
+    /// `successor` is the machine on which that one is starting. `absence` is why a unit with data must
+    /// keep running.
     /// Returns nil if nothing changed.
     package mutating func updateDrain(
         _ machine: String, left: String?, successor: String?, count: Int,
-        waitsForVolumes: Bool = false, clock: UInt64
+        waitsForVolumes: Bool = false, absence: String? = nil, clock: UInt64
     ) -> Request? {
         guard let place = queue.firstIndex(where: { $0.machine == machine }) else { return nil }
         var note = queue[place].note
@@ -146,6 +147,8 @@ package struct RebootLocks: Equatable, Sendable {
             let wait = volumeWaits.first(where: { $0.machine == machine && $0.tried != note.asked })
         {
             note.reason = wait.reason
+        } else if let absence {
+            note.reason = absence
         } else {
             note.reason = ""
             note.granted = clock * 1_000_000_000

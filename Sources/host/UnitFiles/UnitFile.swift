@@ -13,6 +13,13 @@ package struct UnitFile: Equatable, Sendable {
     package private(set) var settings: [Setting] = []
     package private(set) var faults: [UnitFault] = []
 
+    /// How many healthy instances the unit's services need; 0 if it offers none.
+    package var serviceMinimum: Int {
+        settings.filter(\.isServiceOption).map {
+            max(1, $0.key == "Minimum" ? Int($0.value) ?? 1 : 1)
+        }.max() ?? 0
+    }
+
     package init(_ text: String) {
         guard text.utf8.count <= Limits.file else {
             faults = [UnitFault("the unit file is larger than \(Limits.file >> 10) KiB")]

@@ -67,7 +67,7 @@ final class World {
     init(_ scenario: UpdateSimulation.Scenario, seed: UInt64, _ options: UpdateSimulation.Options) {
         (self.scenario, bug, rolloutBug) = (scenario, options.bug, options.rolloutBug)
         isCalm = options.isCalm
-        firmware = scenario == .machine ? Firmware.allCases[Int(seed % 3)] : .uefi
+        firmware = Firmware.allCases[Int(seed % 3)]
         generator = SeededGenerator(seed: seed, name: "updates")
         let drawn = scenario == .machine ? 1 : 5 + Int(generator.below(8))
         let count = scenario == .machine ? 1 : options.machines ?? drawn
