@@ -192,7 +192,7 @@ final class EtcdJoinService: Service {
                     try MachineFiles.write(Array((file ?? "").utf8), to: path)
                 }
             },
-            { file == nil ? $0(nil) : units.restartStore(reloading: true, $0) },
+            { file == nil ? $0(nil) : units.restartStore($0) },
             {
                 complete($0) { () throws(JoinFailure) in
                     try MachineFiles.writeClusterConfig(

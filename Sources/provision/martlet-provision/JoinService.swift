@@ -27,7 +27,6 @@ final class JoinService: Service {
     private var server: JoinServer?
     /// The members' addresses, as the store or the admitting member last told them.
     private var knownHosts: [String]?
-    private var hasReloadedUnits = false
 
     private var name: String { machine?.name ?? ThisMachine.name }
     private var units: MachineUnits { MachineUnits(loop: context.loop, machine: name) }
@@ -187,9 +186,7 @@ final class JoinService: Service {
             complete(done) { () throws(JoinFailure) in try MachineFiles.remember(member: member) }
         case .writeStoreConfig(let config):
             complete(done) { () throws(JoinFailure) in try write(config) }
-        case .restartStore:
-            units.restartStore(reloading: !hasReloadedUnits, done)
-            hasReloadedUnits = true
+        case .restartStore: units.restartStore(done)
         case .enableAccessControl: enableAccessControl(done)
         case .confirmIdentity(let member, _):
             let client = Client(

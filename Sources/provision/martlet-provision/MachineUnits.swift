@@ -10,11 +10,8 @@ struct MachineUnits {
     private var store: String { "martlet-store@\(machine).service" }
 
     /// `done` is called when the store is ready.
-    func restartStore(reloading: Bool, _ done: @escaping Completion) {
-        withBus(done) { bus in
-            // The host name is in the names of units, and may have changed since they were loaded.
-            (reloading ? [reload(bus)] : []) + [job(.restart, store, bus)]
-        }
+    func restartStore(_ done: @escaping Completion) {
+        withBus(done) { [reloadIfRenamed($0), job(.restart, store, $0)] }
     }
 
     /// Restarts those that run, and starts the others.
@@ -38,8 +35,12 @@ struct MachineUnits {
         }
     }
 
-    private func reload(_ bus: SystemdBus) -> Action {
-        { done in
+    /// The host name is in the names of units, and may have changed since they were loaded. The
+    /// store's socket then keeps the member of the old name loaded.
+    private func reloadIfRenamed(_ bus: SystemdBus) -> Action {
+        withUnits(bus) { units, done in
+            guard units.contains(where: { $0.name.hasPrefix("martlet-store@") && $0.name != store })
+            else { return done(nil) }
             bus.daemonReload { done($0.failure.map { .transient("cannot reload systemd: \($0)") }) }
         }
     }
@@ -63,13 +64,20 @@ struct MachineUnits {
     }
 
     private func restartRunningDaemons(_ bus: SystemdBus) -> Action {
+        withUnits(bus) { units, done in
+            let names = units.filter(MachineUnits.isRunningDaemon).map(\.name).sorted()
+            inOrder(names.map { job(.tryRestart, $0, bus, waits: false) }, done)
+        }
+    }
+
+    private func withUnits(
+        _ bus: SystemdBus, _ body: @escaping ([SystemdBus.Unit], @escaping Completion) -> Void
+    ) -> Action {
         { done in
             bus.listUnits { result in
                 switch result {
                 case .failure(let failure): done(.transient("cannot list the units: \(failure)"))
-                case .success(let units):
-                    let names = units.filter(MachineUnits.isRunningDaemon).map(\.name).sorted()
-                    inOrder(names.map { job(.tryRestart, $0, bus, waits: false) }, done)
+                case .success(let units): body(units, done)
                 }
             }
         }
