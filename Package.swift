@@ -392,7 +392,9 @@ let package = Package(
                 "Tunnels", "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
-        library("provision/CloudConfig", ["NetworkModel", "UnitFiles", "CZlib", "YAML", "Base"]),
+        library(
+            "provision/CloudConfig",
+            ["NetworkModel", "UnitFiles", "BootSlots", "CZlib", "YAML", "Base"]),
         library("provision/PlatformData", ["CloudConfig", "YAML", "Base"]),
         library(
             "provision/DataSources",

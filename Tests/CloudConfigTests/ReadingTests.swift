@@ -71,6 +71,19 @@ import Testing
             ("coreos: {units: [{name: static.network, content: x}]}", "'10-static.network'"),
             ("coreos: {units: [{name: a.timer}, {name: a.timer}]}", "merged"),
             ("coreos: {units: [{name: a.service, drop-ins: [{content: a}]}]}", "without 'name'"),
+            ("mounts: [[sdb, /data]]", "whose root is read-only"),
+            (
+                "write_files: [{path: /etc/martlet/kernel-arguments, content: panic=0}]",
+                "'panic' is reserved"
+            ),
+            (
+                "ca_certs: {trusted: '-----BEGIN CERTIFICATE----- MAQCAQ== -----END CERTIFICATE-----'}",
+                "is damaged"
+            ),
+            (
+                "ca_certs: {trusted: '-----BEGIN CERTIFICATE----- MAICBQ== -----END CERTIFICATE-----'}",
+                "is damaged"
+            ),
             ("mounts: [[sdb, /mnt/b, btrfs]]", "cannot mount the type 'btrfs'"),
             (#"coreos: {units: [{name: a.mount, content: "[Mount]\nType=zfs"}]}"#, "cannot mount"),
             (

@@ -12,7 +12,8 @@
 /// - No diagnostic contains a token, a private key, the content of a file or a control character.
 /// - Every path is absolute and has no `.` or `..` component.
 ///
-/// Imports: `CZlib`, `YAML`, `Base`. Never: files, processes, clocks, the network.
+/// Imports: `NetworkModel`, `UnitFiles`, `BootSlots`, `CZlib`, `YAML`, `Base`.
+/// Never: files, processes, clocks, the network.
 package struct CloudConfig: Equatable, Sendable {
     package var hostName: String?
     /// The keys of the user `core`. Nil leaves them as they are; an empty list removes ours.

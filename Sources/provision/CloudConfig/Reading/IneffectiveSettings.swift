@@ -1,3 +1,4 @@
+internal import BootSlots
 internal import UnitFiles
 
 /// Warns about files and units that are written as given, but do not do here what they do elsewhere.
@@ -8,6 +9,10 @@ extension Reader {
         "nfs4", "cifs", "smb3", "udf", "tmpfs", "ramfs", "overlay", "hugetlbfs", "bpf", "cgroup2",
         "debugfs", "tracefs",
         "proc", "sysfs", "devpts", "mqueue",
+    ]
+    private static let topDirectories = [
+        "boot", "dev", "efi", "etc", "home", "media", "mnt", "opt", "proc", "root", "run", "srv",
+        "sys", "tmp", "usr", "var",
     ]
     /// The sections that replace the variables of Container Linux's daemons.
     private static let variableSections = [
@@ -22,7 +27,7 @@ extension Reader {
             guard let advice = advice(for: file) else { continue }
             warning(file.line, "\(quoted(file.path)) \(advice)")
         }
-        for unit in units where unit.name.hasSuffix(".mount") { checkType(ofMount: unit) }
+        for unit in units where unit.name.hasSuffix(".mount") { check(mount: unit) }
         for name in LegacyUnits.all {
             let unit = units.first { $0.name == name }
             guard unit?.content == nil, !files.contains(where: { $0.path.hasSuffix("/" + name) })
@@ -43,6 +48,7 @@ extension Reader {
                 + Reader.nameServerAdvice
         case let path where path.hasPrefix("/etc/systemd/resolved.conf"):
             "has no effect on the Martlet image; " + Reader.nameServerAdvice
+        case "/etc/martlet/kernel-arguments": advice(forKernelArguments: file.text)
         case "/etc/coreos/update.conf": "is not read by martlet-update; use 'coreos.update'"
         case "/etc/docker/daemon.json":
             "is not read by podman; use 'martlet.registries' and 'martlet.proxy'"
@@ -56,8 +62,26 @@ extension Reader {
         }
     }
 
-    private mutating func checkType(ofMount unit: CloudConfig.Unit) {
-        guard let type = UnitFile(unit.content ?? "").value("Mount", "Type"), !type.isEmpty,
+    private func advice(forKernelArguments text: String) -> String? {
+        do throws(KernelArguments.Invalid) {
+            _ = try KernelArguments(parsing: text)
+            return nil
+        } catch {
+            return "has invalid arguments, which are not applied: \(error)"
+        }
+    }
+
+    private mutating func check(mount unit: CloudConfig.Unit) {
+        let file = UnitFile(unit.content ?? "")
+        if let place = file.value("Mount", "Where"), let top = place.split(separator: "/").first,
+            !Reader.topDirectories.contains(String(top))
+        {
+            warning(
+                unit.line,
+                "\(quoted(place)) cannot be created on the Martlet image, whose root is read-only; mount below /mnt, /srv or /var"
+            )
+        }
+        guard let type = file.value("Mount", "Type"), !type.isEmpty,
             !type.split(separator: ",").contains(where: { Reader.mountTypes.contains(String($0)) })
         else { return }
         warning(

@@ -1,7 +1,7 @@
 internal import Base
 internal import YAML
 
-/// Reads `manage_etc_hosts`, `timezone`, `ntp`, `ca_certs`, `mounts` and `swap`.
+/// Reads `manage_etc_hosts`, `timezone`, `ntp`, `mounts` and `swap`.
 extension Reader {
     mutating func readSystem(_ top: [String: YAML], into config: inout CloudConfig) {
         config.managesHosts = managesHosts(top["manage_etc_hosts"])
@@ -43,41 +43,6 @@ extension Reader {
             "/etc/systemd/timesyncd.conf.d/50-cloud-config.conf",
             ["[Time]", "NTP=" + servers.joined(separator: " ")], line: value.line,
             daemon: "systemd-timesyncd.service")
-    }
-
-    private mutating func readCertificates(_ value: YAML) {
-        let values = section(value, "ca_certs", keys: ["trusted"], unsupported: ["remove_defaults"])
-        guard let trusted = values["trusted"] else { return }
-        let items = trusted.items == nil ? [trusted] : limitedList(trusted, "trusted")
-        // update-ca-certificates wants one certificate in each file.
-        let all = items.flatMap { item in certificates(item, "trusted").map { ($0, item.line) } }
-        for (index, (certificate, line)) in all.enumerated() {
-            generate(
-                "\(Paths.trustedCertificates)/cloud-config-\(index + 1).crt", [certificate],
-                line: line)
-        }
-    }
-
-    /// The PEM blocks of a value.
-    mutating func certificates(_ value: YAML, _ name: String) -> [String] {
-        guard let text = text(value, name) else { return [] }
-        let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----")
-        var blocks: [String] = []
-        var rest = text[...]
-        while let first = rest.firstRange(of: begin),
-            let last = rest[first.upperBound...].firstRange(of: end)
-        {
-            let digits = rest[first.upperBound..<last.lowerBound].split(
-                whereSeparator: \.isWhitespace)
-            guard Base64.decode(digits.joined())?.first == 0x30, blocks.count < Limits.items else {
-                blocks = []
-                break
-            }
-            blocks.append(([begin] + digits.map(String.init) + [end]).joined(separator: "\n"))
-            rest = rest[last.upperBound...]
-        }
-        if blocks.isEmpty { error(value.line, "'\(name)' must hold certificates in PEM form") }
-        return blocks
     }
 
     /// The fields of fstab(5): device, mount point, type, options. Later ones have no effect.
