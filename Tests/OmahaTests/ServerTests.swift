@@ -93,6 +93,20 @@ import Wire
         #expect(offered() == first)
     }
 
+    @Test mutating func aResumeDoesNotExcuseAFailureAfterTheInstallation() {
+        tick()
+        let first = offered()
+        for machine in first { checkIn(machine, event: .downloadFailed) }
+        tick()
+        application.groups[0].resumes += 1
+        tick()
+        for machine in first { checkIn(machine, event: .installed) }
+        tick()
+        for machine in first { checkIn(machine, event: .fellBack) }
+        tick()
+        #expect(reason(first[0]).contains("has halted"))
+    }
+
     @Test(arguments: [OmahaEvent.installed, .applied])
     mutating func silentMachinesHoldTheStageAndThenFail(event: OmahaEvent) {
         tick()

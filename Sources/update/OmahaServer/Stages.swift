@@ -55,6 +55,10 @@ extension OmahaDatabase {
             )
         }
         guard record.halt.isEmpty else { return record }
+        // A failure that a machine has got past must not excuse its next one.
+        record.acceptedFailures = min(
+            record.acceptedFailures,
+            UInt32(clamping: tally.offered - tally.installed - tally.updated))
         let failures = tally.failed - Int(record.acceptedFailures)
         if failures * 100 > tally.offered * Int(group.maxFailurePercent) {
             record.halt = "\(tally.failed) of \(counted(tally.offered, "machine")) failed"
