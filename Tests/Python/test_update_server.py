@@ -110,6 +110,9 @@ def both_ports_serve_packages_with_their_length(folder):
 def the_status_shows_no_password(folder):
     cli("add-release", folder / "oem-qemu.gz", "--payload-version", "1", "--url", "https://me:SECRET@example.com/")
     assert cli("status")["releases"][0]["file"] == "https://example.com/oem-qemu.gz"
+    command = [BINARIES / "martlet", "update-server", "add-release", folder / "oem-qemu.gz"]
+    done = subprocess.run([*command, "--url", "https://example.com/?sig=SECRET"], capture_output=True, text=True)
+    assert done.returncode == 2 and "cannot have a '?'" in done.stderr and "SECRET" not in done.stderr, done
 
 
 def bad_requests_are_refused(folder):

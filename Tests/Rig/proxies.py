@@ -57,6 +57,14 @@ def test_provisioning_uses_the_proxy_except_for_metadata():
 
 
 @slow
+def test_a_wrong_password_is_reported_as_the_proxys_refusal():
+    start()
+    command = ["martlet", "provision", "plan", "--timeout", "1ms", "https://config.outside.test/user-data"]
+    shown = node("n1", "env", f"https_proxy=http://ops:wrong@{BRIDGE}:3128", *command, check=False).stderr
+    assert "the proxy has refused" in shown and "407" in shown and "wrong" not in shown, shown
+
+
+@slow
 def test_pulls_and_shells():
     start()
     commands = {

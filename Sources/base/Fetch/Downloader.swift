@@ -98,6 +98,9 @@ internal import CCurl
         case CURLE_OK: return .success(())
         case CURLE_WRITE_ERROR: return .failure(.stopped)
         case CURLE_RANGE_ERROR, CURLE_BAD_DOWNLOAD_RESUME: return .failure(.rangeRefused)
+        // The server has given no status, so the answer was the proxy's, to CONNECT.
+        case CURLE_HTTP_RETURNED_ERROR where status == 0:
+            return .failure(.failed("the proxy has refused the connection: \(message)"))
         case CURLE_HTTP_RETURNED_ERROR: return .failure(.failed("HTTP status \(status)"))
         case CURLE_OPERATION_TIMEDOUT:
             return .failure(.failed("timed out: the server stalled for \(timeout) s"))

@@ -107,6 +107,9 @@ extension OmahaPackage {
         guard url.isEmpty || url.hasPrefix("http://") || url.hasPrefix("https://") else {
             throw .invalid("--url must be an http or https URL")
         }
+        guard !url.contains(where: "?#".contains) else {
+            throw .invalid("--url cannot have a '?' or '#': clients append the file's name to it")
+        }
         self.init(
             version: payloadVersion ?? "", board: board,
             name: String(path.split(separator: "/").last ?? ""),

@@ -1,5 +1,6 @@
 import Base
 import CTLS
+import Daemon
 import DaemonMain
 import EventLoop
 
@@ -26,6 +27,13 @@ import EventLoop
         self.files = files
         unsafe ctls_only_1_3(context)
         guard load() else {
+            for path in [files.certificate, files.key] {
+                do {
+                    _ = try SmallFile.read(path, limit: Limits.block)
+                } catch {
+                    throw StartFailure("cannot read '\(path)': \(error)")
+                }
+            }
             throw StartFailure(
                 "cannot use the certificate '\(files.certificate)' with the key '\(files.key)'")
         }

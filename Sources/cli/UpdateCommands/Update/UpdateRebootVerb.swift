@@ -90,6 +90,7 @@ package struct UpdateRebootVerb: Verb {
         _ target: UpdateTarget, from before: UpdateStatusResponse, _ session: CommandContext
     ) throws(CommandError) -> UpdateStatusResponse {
         let deadline = session.loop.now + (globalOptions.timeout?.span ?? UpdateLimits.reboot)
+        var printed: Set<String> = []
         while true {
             let timeout = min(
                 UpdateLimits.pollTimeout, globalOptions.timeout?.span ?? UpdateLimits.reboot)
@@ -98,9 +99,7 @@ package struct UpdateRebootVerb: Verb {
             }
             let status = try? answers[0].result.get()
             switch RebootOutcome(before: before, now: status) {
-            case .confirmed:
-                session.terminal.eraseBar()
-                return status!
+            case .confirmed: return status!
             case .failed(let reason):
                 if session.isJSON, let status { session.print(status.json) }
                 throw .failed("\(target.name) \(reason)")
@@ -108,7 +107,9 @@ package struct UpdateRebootVerb: Verb {
                 guard session.loop.now < deadline else {
                     throw .failed("timed out waiting for \(target.name): \(state)")
                 }
-                session.terminal.show(bar: "waiting for \(target.name): \(state)")
+                if printed.insert(state).inserted {
+                    session.terminal.printError("waiting for \(target.name): \(state)")
+                }
             }
             _ = session.loop.run(for: UpdateLimits.poll) { false }
         }
