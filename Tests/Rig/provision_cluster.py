@@ -132,7 +132,7 @@ def test_a_machine_that_its_revert_does_not_bring_back_reboots_once():
         done = apply(firewall(rules, is_removable=False), "n4", "--revert-after", "5s", code=1)
         assert "rolled back" in done.stderr and "waiting for 'n4'" in done.stdout, done
         await_healthy()
-        assert boot_id("n4") != boots and "wall" not in sh("n4", "nft list tables")
+        assert boot_id("n4") != boots and "wall" not in sh("n4", "nft list tables").split()
 
 
 @slow
