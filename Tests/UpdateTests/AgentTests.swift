@@ -295,6 +295,23 @@ import Wire
         #expect(next(at: .pending) == .rollBack)
     }
 
+    @Test(arguments: [true, false])
+    func aRestoredStoreCancelsOnlyTheRollbackOfARollout(isOfRollout: Bool) {
+        var machine = Harness { $0.hasSource = false }
+        var member = RolloutMachine(name: "m1")
+        member.stage = .changing
+        machine.view.table = MachineModel([Harness.good, ("martlet-b.conf", "0", 0)]).table
+        machine.view.cluster?.releaseRollout = ReleaseRollout(
+            attempt: 1, version: "1", machines: [member], rollingBack: isOfRollout)
+        #expect(machine.next() == (isOfRollout ? .rollBack : nil))
+        machine.agent.rolledBack(from: machine.view)
+        machine.view.table = MachineModel([Harness.good, ("martlet-b.conf", "0", 2)]).table
+        #expect(machine.next() == (isOfRollout ? .survey : nil))
+        machine.view.cluster?.releaseRollout?.rollingBack = false
+        #expect(machine.next() == (isOfRollout ? .cancelRollback : nil))
+        #expect(machine.agent.journal.rejected == (isOfRollout ? [] : ["1"]))
+    }
+
     @Test func aRolledBackRolloutRestoresTheFloor() {
         var machine = Harness(journal: UpdateJournal(floor: "2"))
         machine.view.cluster?.releaseRollout = ReleaseRollout(
@@ -307,10 +324,13 @@ import Wire
     @Test func aBootLoaderThatIgnoresTheNewSlotCausesNoLoop() throws {
         var machine = Harness { $0.strategy = .reboot }
         try machine.stage()
-        try machine.answer(.done)
         let table = machine.view.table
-        machine = Harness(journal: machine.agent.journal) { $0.strategy = .reboot }
-        (machine.view.table, machine.view.boot) = (table, "2")
+        for boot in 2...4 {
+            #expect(try machine.answer(.done) == .reboot(movesLeader: false))
+            #expect(machine.agent.journal.failure == nil)
+            machine = Harness(journal: machine.agent.journal) { $0.strategy = .reboot }
+            (machine.view.table, machine.view.boot) = (table, "\(boot)")
+        }
         try machine.offer()
         #expect(machine.next() == nil)
         #expect(machine.agent.journal.failure?.reason == "the boot loader did not start slot b")

@@ -3386,7 +3386,7 @@ const ProtobufCMessageDescriptor martlet__update__update_event__descriptor =
   (ProtobufCMessageInit) martlet__update__update_event__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__pending_update__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__update__pending_update__field_descriptors[6] =
 {
   {
     "version",
@@ -3448,18 +3448,31 @@ static const ProtobufCFieldDescriptor martlet__update__pending_update__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "missed_boots",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, missed_boots),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__pending_update__field_indices_by_name[] = {
   3,   /* field[3] = attempt */
   1,   /* field[1] = content */
   4,   /* field[4] = expires */
+  5,   /* field[5] = missed_boots */
   2,   /* field[2] = origin */
   0,   /* field[0] = version */
 };
 static const ProtobufCIntRange martlet__update__pending_update__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
 {
@@ -3469,14 +3482,14 @@ const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
   "Martlet__Update__PendingUpdate",
   "martlet.update",
   sizeof(Martlet__Update__PendingUpdate),
-  5,
+  6,
   martlet__update__pending_update__field_descriptors,
   martlet__update__pending_update__field_indices_by_name,
   1,  martlet__update__pending_update__number_ranges,
   (ProtobufCMessageInit) martlet__update__pending_update__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[12] =
 {
   {
     "pending",
@@ -3610,12 +3623,25 @@ static const ProtobufCFieldDescriptor martlet__update__update_journal__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "follows_rollback",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, follows_rollback),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_journal__field_indices_by_name[] = {
   5,   /* field[5] = baseline */
   8,   /* field[8] = confirmed */
   6,   /* field[6] = failure */
   1,   /* field[1] = floor */
+  11,   /* field[11] = follows_rollback */
   7,   /* field[7] = history */
   3,   /* field[3] = hold */
   0,   /* field[0] = pending */
@@ -3627,7 +3653,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__update__update_journal__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
 {
@@ -3637,7 +3663,7 @@ const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
   "Martlet__Update__UpdateJournal",
   "martlet.update",
   sizeof(Martlet__Update__UpdateJournal),
-  11,
+  12,
   martlet__update__update_journal__field_descriptors,
   martlet__update__update_journal__field_indices_by_name,
   1,  martlet__update__update_journal__number_ranges,

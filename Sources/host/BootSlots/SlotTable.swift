@@ -126,6 +126,15 @@ package struct SlotTable: Equatable, Sendable {
         return postponeArguments + publish(entry.text, as: file)
     }
 
+    /// Makes the running slot boot next again, and keeps the other as its fallback.
+    package func planCancelRollback() -> [DiskStep] {
+        guard next == passive, hasFallback, case (let file, var entry)? = find(running) else {
+            return []
+        }
+        entry.sequence = nextSequence
+        return publish(entry.text, as: file)
+    }
+
     package func planConfirm() -> [DiskStep] { renameRunningEntry { _ in nil } }
 
     package func planMarkBad() -> [DiskStep] {

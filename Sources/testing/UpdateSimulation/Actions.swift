@@ -72,6 +72,7 @@ extension SimulatedMachine {
             guard let plan = try? table.planRollback() else { return .failed("refused") }
             try perform(plan)
             agent!.rolledBack(from: before)
+        case .cancelRollback: try perform(table.planCancelRollback())
         case .survey: return .surveyed(world.survey(for: name))
         case .requestLock(let record):
             world.cluster.rebootLocks[name] = world.cluster.rebootLocks[name] ?? record

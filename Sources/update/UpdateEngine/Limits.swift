@@ -3,6 +3,8 @@ internal import Base
 enum Limits {
     static let history = 100
     static let rejectedVersions = 20
+    /// How often a reboot is repeated if the boot loader does not start the new slot.
+    static let repeatedReboots: UInt32 = 2
     /// Releases whose cluster versions the journal keeps; the oldest entry is dropped.
     static let knownReleases = 8
     /// Characters of a reason in the journal and the store.

@@ -159,6 +159,7 @@ final class AgentRunner {
         case .install(let bundle, let allowsDowngrade): install(bundle, allowsDowngrade, then: done)
         case .rollBack:
             admission(allowsDowngrade: true) { [self] in rollBack($0) { done(.init($0)) } }
+        case .cancelRollback: cancelRollback(then: done)
         case .survey: survey(then: done)
         case .requestLock(let record): link!.requestLock(record, then: done)
         case .releaseLock: link!.releaseLock(then: done)
@@ -232,6 +233,14 @@ final class AgentRunner {
                 PendingUpdate(
                     version: manifest.version, content: manifest.content,
                     expires: manifest.expires ?? 0), byOperator: byOperator, at: view.time)
+        }
+    }
+
+    private func cancelRollback(then done: @escaping (UpdateAgent.Outcome) -> Void) {
+        disk.run { state throws(UpdateError) in
+            try state.disk.perform(try state.disk.table().planCancelRollback())
+        } then: { result in
+            done(.init(result.failure))
         }
     }
 

@@ -224,7 +224,7 @@ final class Updater {
         switch runner.action {
         case _ where isRebooting, .reboot?:
             return UpdateError(code: .shuttingDown, description: "it is rebooting")
-        case .install?, .rollBack?: running = runner.agent.progress
+        case .install?, .rollBack?, .cancelRollback?: running = runner.agent.progress
         default: running = activeUpload?.progress
         }
         return running.map {

@@ -772,10 +772,14 @@ struct  Martlet__Update__PendingUpdate
    * Of its manifest, in seconds since 1970; 0 for never.
    */
   uint64_t expires;
+  /*
+   * The reboots after which the boot loader did not start it.
+   */
+  uint32_t missed_boots;
 };
 #define MARTLET__UPDATE__PENDING_UPDATE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__pending_update__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL, 0, 0, 0 }
 
 
 /*
@@ -814,10 +818,14 @@ struct  Martlet__Update__UpdateJournal
   char *rebooted_from;
   size_t n_releases;
   Martlet__Update__KnownRelease **releases;
+  /*
+   * Whether the other slot boots next because a rollout is rolling back.
+   */
+  protobuf_c_boolean follows_rollback;
 };
 #define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL }
+    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL, 0 }
 
 
 /* Martlet__Update__SlotStatus methods */

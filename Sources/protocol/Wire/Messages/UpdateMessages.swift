@@ -1645,6 +1645,8 @@ package struct PendingUpdate: WireMessage {
     package var attempt: UInt64
     /// Of its manifest, in seconds since 1970; 0 for never.
     package var expires: UInt64
+    /// The reboots after which the boot loader did not start it.
+    package var missedBoots: UInt32
 
     package init() { self.init(version: "") }
 
@@ -1653,13 +1655,15 @@ package struct PendingUpdate: WireMessage {
         content: String = "",
         origin: UpdateOrigin = UpdateOrigin(rawValue: 0),
         attempt: UInt64 = 0,
-        expires: UInt64 = 0
+        expires: UInt64 = 0,
+        missedBoots: UInt32 = 0
     ) {
         self.version = version
         self.content = content
         self.origin = origin
         self.attempt = attempt
         self.expires = expires
+        self.missedBoots = missedBoots
     }
 }
 
@@ -1686,6 +1690,7 @@ extension PendingUpdate: @unsafe Packed {
         origin = unsafe UpdateOrigin(rawValue: Int32(bitPattern: raw.origin.rawValue))
         attempt = unsafe raw.attempt
         expires = unsafe raw.expires
+        missedBoots = unsafe raw.missed_boots
     }
 
     func pack(into raw: inout Martlet__Update__PendingUpdate, _ arena: Arena) {
@@ -1694,6 +1699,7 @@ extension PendingUpdate: @unsafe Packed {
         unsafe raw.origin = .init(rawValue: UInt32(bitPattern: origin.rawValue))
         unsafe raw.attempt = attempt
         unsafe raw.expires = expires
+        unsafe raw.missed_boots = missedBoots
     }
 }
 
@@ -1715,6 +1721,8 @@ package struct UpdateJournal: WireMessage {
     /// The boot that the daemon ended in order to start the other slot.
     package var rebootedFrom: String
     package var releases: [KnownRelease]
+    /// Whether the other slot boots next because a rollout is rolling back.
+    package var followsRollback: Bool
 
     package init() { self.init(pending: nil) }
 
@@ -1729,7 +1737,8 @@ package struct UpdateJournal: WireMessage {
         history: [UpdateEvent] = [],
         confirmed: PendingUpdate? = nil,
         rebootedFrom: String = "",
-        releases: [KnownRelease] = []
+        releases: [KnownRelease] = [],
+        followsRollback: Bool = false
     ) {
         self.pending = pending
         self.floor = floor
@@ -1742,6 +1751,7 @@ package struct UpdateJournal: WireMessage {
         self.confirmed = confirmed
         self.rebootedFrom = rebootedFrom
         self.releases = releases
+        self.followsRollback = followsRollback
     }
 }
 
@@ -1774,6 +1784,7 @@ extension UpdateJournal: @unsafe Packed {
         confirmed = unsafe PendingUpdate?(unpacking: raw.confirmed)
         rebootedFrom = unsafe String(unpacking: raw.rebooted_from)
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
+        followsRollback = unsafe raw.follows_rollback != 0
     }
 
     func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: Arena) {
@@ -1792,5 +1803,6 @@ extension UpdateJournal: @unsafe Packed {
         unsafe raw.rebooted_from = arena.copy(rebootedFrom)
         unsafe raw.n_releases = releases.count
         unsafe raw.releases = arena.copy(releases)
+        unsafe raw.follows_rollback = followsRollback ? 1 : 0
     }
 }

@@ -14,6 +14,7 @@ extension UpdateAgent {
         if table.state(of: table.passive) == .bad, let entry = table.entry(of: table.passive) {
             journal.reject(entry.release)
         }
+        if view.staged == nil || view.startsTrial { journal.followsRollback = false }
         restoreFloor(view)
         journal.floor = floor(view)
         if let cluster = view.cluster, cluster.rebootLocks[view.name] == nil {
@@ -21,10 +22,21 @@ extension UpdateAgent {
         }
         guard !journal.rebootedFrom.isEmpty, journal.rebootedFrom != view.boot else { return }
         journal.rebootedFrom = ""
-        // Another reboot would end in the same way.
-        guard let staged = view.staged else { return }
+        if let staged = view.staged { noteMissedBoot(of: staged, view) }
+    }
+
+    /// GRUB passes over a trial once if a power cut has torn its count. A boot loader that always
+    /// does so must not cause a loop of reboots.
+    private mutating func noteMissedBoot(of staged: String, _ view: MachineView) {
+        let reason = "the boot loader did not start slot \(view.table.passive)"
+        if let pending = journal.pending, pending.missedBoots < Limits.repeatedReboots,
+            pending.origin == .rollout || pending.origin == .source && policy.strategy != .off
+        {
+            journal.pending?.missedBoots += 1
+            return journal.note("\(reason); trying again", at: view.time)
+        }
         fail(
-            staged, "the boot loader did not start slot \(table.passive)",
+            staged, reason,
             attempt: view.cluster?.activeRollout?.attempt ?? journal.pending?.attempt ?? 0, view)
         if journal.pending?.origin == .source { journal.pending?.origin = .manual }
     }

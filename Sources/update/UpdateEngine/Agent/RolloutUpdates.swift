@@ -30,6 +30,10 @@ extension UpdateAgent {
 
     mutating func rolloutAction(_ view: MachineView) -> Action? {
         if isAbandoned(view) { return .rollBack }
+        if isRollbackAbandoned(view) {
+            journal.rejected.removeAll { $0 == view.table.runningRelease }
+            return .cancelRollback
+        }
         guard let rollout = runningRollout(view) else { return nil }
         let hasVersion = view.table.runningRelease == rollout.version
         if isInstalled(for: rollout, view) {
@@ -55,6 +59,12 @@ extension UpdateAgent {
         guard let cluster = view.cluster, view.staged != nil, journal.pending?.origin == .rollout
         else { return false }
         return cluster.activeRollout.map { !isInstalled(for: $0, view) } ?? true
+    }
+
+    /// A store that was restored from a backup may know nothing of the rollback.
+    private func isRollbackAbandoned(_ view: MachineView) -> Bool {
+        guard journal.followsRollback, let cluster = view.cluster else { return false }
+        return cluster.releaseRollout?.rollingBack != true
     }
 
     /// What the rollout's controller needs to know besides the slots.
@@ -84,6 +94,7 @@ extension UpdateAgent {
                 attempt: rollout.attempt, view)
             return nil
         }
+        journal.followsRollback = true
         return .rollBack
     }
 }

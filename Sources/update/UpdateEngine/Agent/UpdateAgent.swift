@@ -16,6 +16,8 @@ package struct UpdateAgent: Sendable {
         case install(CachedBundle, allowsDowngrade: Bool)
         /// `SlotTable.planRollback`.
         case rollBack
+        /// `SlotTable.planCancelRollback`.
+        case cancelRollback
         case survey
         /// Unless the machine has a reboot record already.
         case requestLock(RebootRecord)
@@ -135,6 +137,8 @@ package struct UpdateAgent: Sendable {
         case (.survey, .surveyed(let result)): survey = result
         case (.checkHealth, _): isHealthy = true
         case (.reboot, _): isRebooting = true
+        case (.cancelRollback, _):
+            journal.note("cancelled a rollback that no rollout asks for", at: view.time)
         case (.rollBack, _), (.survey, _): break
         case (.requestLock, _): wait("waiting for the reboot lock", view)
         case (.releaseLock, _): wait("", view)
