@@ -34,6 +34,18 @@ internal import Glibc
         end = offset + done
     }
 
+    /// Zeroes whole blocks from `offset`, which is the start of one. An untouched mapping takes no
+    /// memory, whereas the allocator would keep a buffer for each thread that has filled a segment.
+    mutating func writeZeros(_ count: Int, at offset: Int) throws(DiskFailure) {
+        end = nil
+        let size = (count + Appender.block - 1) / Appender.block * Appender.block
+        let start = unsafe mmap(nil, size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        guard unsafe start != MAP_FAILED else { throw .of("mmap", file.path, errno) }
+        defer { unsafe munmap(start, size) }
+        let blocks = unsafe UnsafeRawBufferPointer(start: start, count: size)
+        try write(blocks: unsafe Bytes(_unsafeBytes: blocks), at: offset)
+    }
+
     private func readBlock(upTo offset: Int) throws(DiskFailure) {
         let kept = offset % Appender.block
         guard kept > 0 else { return }

@@ -118,10 +118,9 @@ package final class Spares: Sendable {
         var appender = Appender(
             try Descriptor(opening: folder.path(of: name), O_RDWR | O_CREAT | O_TRUNC, calls: calls)
         )
-        let zeros = [UInt8](repeating: 0, count: min(segmentBytes, Disk.Limits.fillBytes))
-        for offset in stride(from: 0, to: segmentBytes, by: zeros.count) {
-            let count = min(zeros.count, segmentBytes - offset)
-            try appender.write(zeros.span.extracting(0..<count), at: offset)
+        for offset in stride(from: 0, to: segmentBytes, by: Disk.Limits.fillBytes) {
+            let count = min(Disk.Limits.fillBytes, segmentBytes - offset)
+            try appender.writeZeros(count, at: offset)
             if inPieces || offset + count == segmentBytes { try appender.file.sync() }
         }
     }
