@@ -11,6 +11,7 @@ import Testing
             "cannot read 'https://a/b'. Retry"
         ),
         ("GET http://u:sec#ret@a failed", "GET http://... failed"),
+        ("through socks5://u:secret@a:1080,", "through socks5://a:1080,"),
         ("docker://a@sha256:0  is missing", "docker://a@sha256:0  is missing"),
     ])
     func urlsInAMessageAreRedacted(message: String, shown: String) {

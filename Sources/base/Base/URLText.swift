@@ -11,4 +11,18 @@ package enum URLText {
         guard let at = plain.lastIndex(of: "@") else { return String(scheme + plain) }
         return String(scheme + plain[at...].dropFirst())
     }
+
+    /// A message of another program, with each URL in it redacted. In the name of an image, an '@'
+    /// begins the digest.
+    package static func redacted(in message: String) -> String {
+        message.split(separator: " ", omittingEmptySubsequences: false).map { word in
+            let marks = word.ranges(of: "://").map(\.lowerBound)
+            guard let start = marks.first(where: { !word[..<$0].hasSuffix("docker") }) else {
+                return String(word)
+            }
+            let end = word.reversed().prefix { "'\".,:;)".contains($0) }.count
+            let url = redacted(String(word[start...].dropLast(end)))
+            return "\(word[..<start])\(url)\(word.suffix(end))"
+        }.joined(separator: " ")
+    }
 }

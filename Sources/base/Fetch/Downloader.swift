@@ -26,12 +26,14 @@ internal import CCurl
         case stopped
         /// The server cannot continue at the offset; it may answer from offset 0.
         case rangeRefused
+        case status(Int)
         case failed(String)
 
         package var description: String {
             switch self {
             case .stopped: "the transfer was stopped"
             case .rangeRefused: "the server does not support ranges"
+            case .status(let status): "HTTP status \(status)"
             case .failed(let reason): reason
             }
         }
@@ -101,7 +103,7 @@ internal import CCurl
         // The server has given no status, so the answer was the proxy's, to CONNECT.
         case CURLE_HTTP_RETURNED_ERROR where status == 0:
             return .failure(.failed("the proxy has refused the connection: \(message)"))
-        case CURLE_HTTP_RETURNED_ERROR: return .failure(.failed("HTTP status \(status)"))
+        case CURLE_HTTP_RETURNED_ERROR: return .failure(.status(status))
         case CURLE_OPERATION_TIMEDOUT:
             return .failure(.failed("timed out: the server stalled for \(timeout) s"))
         default: return .failure(.failed(message))

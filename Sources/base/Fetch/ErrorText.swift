@@ -1,18 +1,5 @@
-package import Base
+internal import Base
 internal import CCurl
-
-extension URLText {
-    /// A message of another program, with each http or https URL in it redacted.
-    package static func redacted(in message: String) -> String {
-        message.split(separator: " ", omittingEmptySubsequences: false).map { word in
-            let starts = ["http://", "https://"].compactMap { word.firstRange(of: $0)?.lowerBound }
-            guard let start = starts.min() else { return String(word) }
-            let end = word.reversed().prefix { "'\".,:;)".contains($0) }.count
-            let url = redacted(String(word[start...].dropLast(end)))
-            return "\(word[..<start])\(url)\(word.suffix(end))"
-        }.joined(separator: " ")
-    }
-}
 
 extension CURLcode {
     /// Why a request has failed, from libcurl's error buffer.

@@ -2,7 +2,6 @@ import AttachedFiles
 import Base
 import Compat
 import Daemon
-import Fetch
 import UnitFiles
 
 /// martlet-container is `docker`, `rkt`, `etcdctl`, `fleetctl` or `docker-credential-martlet` when it

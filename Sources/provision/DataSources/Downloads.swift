@@ -32,12 +32,13 @@ extension DataSources {
                 }
                 return .done(body)
             } catch {
-                if error == .stopped { return .failed("it is larger than \(limit >> 20) MiB") }
-                let isFinal =
-                    error.description.hasPrefix("HTTP status 4")
-                    && !error.description.hasSuffix("429")
-                if isOptional, error.description == "HTTP status 404" { return .done(nil) }
-                return isFinal ? .failed(error.description) : .again(error.description)
+                switch error {
+                case .stopped: return .failed("it is larger than \(limit >> 20) MiB")
+                case .status(404) where isOptional: return .done(nil)
+                case .status(let status) where status / 100 == 4 && status != 429:
+                    return .failed(error.description)
+                default: return .again(error.description)
+                }
             }
         }
     }

@@ -22,11 +22,7 @@ package enum TransferMessage {
             let start = redacted(String(text[..<quote.lowerBound]))
             return "\(start)the proxy's URL is invalid. \(advice)"
         }
-        return text.split(separator: " ", omittingEmptySubsequences: false).map { word in
-            guard word.contains("://") else { return String(word) }
-            let punctuation = word.reversed().prefix { ":,'".contains($0) }.count
-            return URLText.redacted(String(word.dropLast(punctuation))) + word.suffix(punctuation)
-        }.joined(separator: " ")
+        return URLText.redacted(in: text)
     }
 
     /// What libcurl takes for the host, if that may be a part of credentials that lack their escapes.
