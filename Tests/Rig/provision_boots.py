@@ -1,6 +1,7 @@
 """Boots under difficulties: a store that is not ready, a full disk, and a source that is bad or late."""
 
 import json
+import ssl
 
 from image_nodes import main, node, reboot, rig, slow, until, up, write
 from nodes import rig_folder
@@ -60,6 +61,18 @@ def test_a_full_disk_stops_no_mount_and_the_boot_is_retried():
     await_boot()
     assert status()["result"] == "applied" and bundle_stamp() != stamp
     assert output("ls", "/etc/ssl/certs") == certificates
+
+
+@slow
+def test_a_certificate_with_a_wrong_byte_stays_out_of_the_bundle():
+    up(config=TRUSTING)
+    await_boot()
+    stamp, der = bundle_stamp(), ssl.PEM_cert_to_DER_cert(AUTHORITY)
+    # The lengths still add up when the version's INTEGER becomes an OCTET STRING.
+    damaged = ssl.DER_cert_to_PEM_cert(der.replace(b"\xa0\x03\x02", b"\xa0\x03\x04", 1))
+    result = apply(TRUSTING.replace(json.dumps(AUTHORITY), json.dumps(damaged)), code=1)
+    assert "cloud-config-1.crt' is damaged" in errors(result)[0] and bundle_stamp() == stamp
+    assert not errors(apply(TRUSTING)) and is_trusted()
 
 
 @slow

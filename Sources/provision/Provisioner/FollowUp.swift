@@ -4,6 +4,7 @@ internal import Daemon
 internal import DataSources
 internal import EventLoop
 internal import NetworkModel
+internal import TLS
 
 /// Makes the running system take up the files that a run has written.
 extension Provisioner {
@@ -42,6 +43,7 @@ extension Provisioner {
     /// `--fresh` would first delete the links to all public CAs, which a full disk then leaves deleted.
     /// Without it, only a certificate that has no link is hashed again.
     private func updateCertificates() throws(Diagnostic) {
+        try requireIntactCertificates()
         let stale = ["(", "-xtype", "l", "-o", "-lname", Paths.trustedCertificates + "/*", ")"]
         for words in [
             ["find", "/etc/ssl/certs"] + stale + ["-delete"], ["update-ca-certificates"],
@@ -49,6 +51,19 @@ extension Provisioner {
             try Subprocess(words, on: loop).check("update the CA certificates")
         }
         inventory.certificateRelease = try release()
+    }
+
+    /// With one damaged certificate in its bundle, OpenSSL would trust no CA at all.
+    private func requireIntactCertificates() throws(Diagnostic) {
+        for name in try tree.names(in: Paths.trustedCertificates) where name.hasSuffix(".crt") {
+            let path = "\(Paths.trustedCertificates)/\(name)"
+            let pem = try tree.read(path) ?? []
+            do { _ = try Certificate.all(pem: pem.span) } catch {
+                guard case .badCertificate = error else { continue }
+                throw Diagnostic(
+                    .error, "the CA certificates are not updated: \(quoted(path)) is damaged")
+            }
+        }
     }
 
     /// Also one that has failed, which its previous settings may have caused.

@@ -58,6 +58,12 @@ extension Reader {
     mutating func proxyURL(_ value: YAML, _ key: String) -> String? {
         guard let url = oneLine(value, key) else { return nil }
         let start = url.firstRange(of: "://")?.upperBound ?? url.startIndex
+        let host = url[(url.lastIndex(of: "@") ?? start)...].prefix { $0 != "/" }
+        if !host.hasSuffix("]"), let colon = host.lastIndex(of: ":"),
+            UInt16(host[colon...].dropFirst()) == nil
+        {
+            warning(value.line, "the port in '\(key)' is not a number up to 65535")
+        }
         guard let end = url[start...].lastIndex(of: "@") else { return url }
         let login = Reader.escaped(login: Array(url[start..<end].utf8))
         if login != url[start..<end] {
