@@ -246,4 +246,13 @@ private func unitSpec(
         let faults = try unitSpec(text).1
         #expect(faults.contains { "\($0)".contains(words) }, "\(faults)")
     }
+
+    @Test(arguments: [
+        ("[Service]\nMinimum=3", 0), ("[X-Service]\nPort=1", 1),
+        ("[X-Service]\nMinimum=5\nMinimum=2", 2),
+        ("[X-Service]\nMinimum=3\n[X-Service admin]\nMinimum=2", 3),
+    ])
+    func theLastMinimumOfEachServiceCounts(text: String, minimum: Int) {
+        #expect(UnitFile(text).serviceMinimum == minimum)
+    }
 }

@@ -15,8 +15,8 @@ package struct UnitFile: Equatable, Sendable {
 
     /// How many healthy instances the unit's services need; 0 if it offers none.
     package var serviceMinimum: Int {
-        settings.filter(\.isServiceOption).map {
-            max(1, $0.key == "Minimum" ? Int($0.value) ?? 1 : 1)
+        Dictionary(grouping: settings.filter(\.isServiceOption), by: \.section).values.map {
+            max(1, $0.last { $0.key == "Minimum" }.flatMap { Int($0.value) } ?? 1)
         }.max() ?? 0
     }
 
