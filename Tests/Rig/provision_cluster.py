@@ -178,6 +178,7 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     reason = until("the history says why", lambda: generations("n2")[-1]["reverted"])
     assert "no confirmation" in reason, reason
     until("all are online", lambda: len(online()) == 4 and len(voters()) == 3)
+    until("its tunnels work again", lambda: martlet("health", code=None).stdout.strip() == "no problems")
 
 
 @slow

@@ -106,9 +106,13 @@ signal_until_off() {
     return 1
 }
 
+# The units are frozen first, because in a power cut no process sees another one die.
 crash() {
-    local signalled=""
+    local signalled="" freezer
     touch "$rig/$1/off"
+    for freezer in "$(rig_cgroup)/$1"/*.slice/cgroup.freeze; do
+        echo 1 2>/dev/null >"$freezer" || true
+    done
     wait_until "$stop_limit" signal_until_off "$1" KILL || fail "node '$1' does not die."
 }
 
