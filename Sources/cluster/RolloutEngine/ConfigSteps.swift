@@ -146,6 +146,12 @@ extension RolloutController {
             machine.stage = .pending
             return
         }
+        if machine.stage != .rebooting, time >= machine.since + RolloutLimits.recovery,
+            closed != nil, quorumObstacle(for: machine.name) == nil
+        {
+            (machine.stage, machine.since) = (.rebooting, time)
+            machine.request = RolloutRequestID(.reboot, in: rollout).text
+        }
         let isRebooting = machine.stage == .rebooting
         let limit = isRebooting ? RolloutLimits.recoveryByReboot : RolloutLimits.recovery
         let after = isRebooting ? "its reboot" : "the revert"
@@ -153,14 +159,8 @@ extension RolloutController {
             waitingFor: "'\(machine.name)' to recover after \(after): \(reason)",
             until: machine.since + limit)
         guard time >= machine.since + limit else { return }
-        if !isRebooting, closed != nil, quorumObstacle(for: machine.name) == nil {
-            (machine.stage, machine.request) = (
-                .rebooting, RolloutRequestID(.reboot, in: rollout).text
-            )
-        } else {
-            halt("'\(machine.name)' has not recovered after \(after): \(reason)")
-            machine.stage = .pending
-        }
+        halt("'\(machine.name)' has not recovered after \(after): \(reason)")
+        machine.stage = .pending
     }
 }
 
