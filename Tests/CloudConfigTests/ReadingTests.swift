@@ -71,7 +71,7 @@ import Testing
             ("coreos: {units: [{name: static.network, content: x}]}", "'10-static.network'"),
             ("coreos: {units: [{name: a.timer}, {name: a.timer}]}", "merged"),
             ("coreos: {units: [{name: a.service, drop-ins: [{content: a}]}]}", "without 'name'"),
-            ("martlet: {proxy: {http: 'http://u:p@proxy:31x'}}", "the port in 'http' is not"),
+            ("martlet: {update: {proxy: 'http://u:p@proxy:31x'}}", "the port in 'proxy' is not"),
             ("mounts: [[sdb, /data]]", "whose root is read-only"),
             (
                 "write_files: [{path: /etc/martlet/kernel-arguments, content: panic=0}]",
