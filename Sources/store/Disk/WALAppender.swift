@@ -14,7 +14,7 @@ internal import Glibc
     /// Of the last write; nil when none is known to have ended.
     private var end: Int?
 
-    private static let block = Disk.Limits.blockBytes
+    fileprivate static let block = Disk.Limits.blockBytes
 
     /// Where the file system does not know O_DIRECT, the same blocks go through the cache.
     init(_ file: consuming Descriptor) {
@@ -32,18 +32,6 @@ internal import Glibc
             done += try writePiece(of: bytes.extracting(done...), at: offset + done)
         }
         end = offset + done
-    }
-
-    /// Zeroes whole blocks from `offset`, which is the start of one. An untouched mapping takes no
-    /// memory, whereas the allocator would keep a buffer for each thread that has filled a segment.
-    mutating func writeZeros(_ count: Int, at offset: Int) throws(DiskFailure) {
-        end = nil
-        let size = (count + Appender.block - 1) / Appender.block * Appender.block
-        let start = unsafe mmap(nil, size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
-        guard unsafe start != MAP_FAILED else { throw .of("mmap", file.path, errno) }
-        defer { unsafe munmap(start, size) }
-        let blocks = unsafe UnsafeRawBufferPointer(start: start, count: size)
-        try write(blocks: unsafe Bytes(_unsafeBytes: blocks), at: offset)
     }
 
     private func readBlock(upTo offset: Int) throws(DiskFailure) {
@@ -64,19 +52,33 @@ internal import Glibc
         unsafe bytes.withUnsafeBytes { unsafe _ = memcpy(start + kept, $0.baseAddress!, count) }
         unsafe memset(start + filled, 0, padding)
         let blocks = unsafe UnsafeRawBufferPointer(start: start, count: filled + padding)
-        try write(blocks: unsafe Bytes(_unsafeBytes: blocks), at: offset - kept)
+        try file.write(blocks: unsafe Bytes(_unsafeBytes: blocks), at: offset - kept)
         unsafe memmove(start, start + filled - tail, tail)
         return count
     }
+}
 
-    private func write(blocks: Bytes, at offset: Int) throws(DiskFailure) {
+extension Descriptor {
+    /// Zeroes whole blocks from `offset`, which is the start of one. An untouched mapping takes no
+    /// memory, whereas the allocator would keep a buffer for each thread that has filled a segment.
+    func writeZeros(_ count: Int, at offset: Int) throws(DiskFailure) {
+        martlet_pass_cache(number, true)
+        let size = (count + Appender.block - 1) / Appender.block * Appender.block
+        let start = unsafe mmap(nil, size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        guard unsafe start != MAP_FAILED else { throw .of("mmap", path, errno) }
+        defer { unsafe munmap(start, size) }
+        let blocks = unsafe UnsafeRawBufferPointer(start: start, count: size)
+        try write(blocks: unsafe Bytes(_unsafeBytes: blocks), at: offset)
+    }
+
+    fileprivate func write(blocks: Bytes, at offset: Int) throws(DiskFailure) {
         do {
-            try file.write(blocks, at: offset)
+            try write(blocks, at: offset)
         } catch {
             // The disk has larger blocks, or took a part of one.
             guard case .io(let fault) = error, fault.code == EINVAL else { throw error }
-            martlet_pass_cache(file.number, false)
-            try file.write(blocks, at: offset)
+            martlet_pass_cache(number, false)
+            try write(blocks, at: offset)
         }
     }
 }

@@ -115,13 +115,12 @@ package final class Spares: Sendable {
     }
 
     private func fill(_ name: String, _ inPieces: Bool) throws(DiskFailure) {
-        var appender = Appender(
-            try Descriptor(opening: folder.path(of: name), O_RDWR | O_CREAT | O_TRUNC, calls: calls)
-        )
+        let file = try Descriptor(
+            opening: folder.path(of: name), O_RDWR | O_CREAT | O_TRUNC, calls: calls)
         for offset in stride(from: 0, to: segmentBytes, by: Disk.Limits.fillBytes) {
             let count = min(Disk.Limits.fillBytes, segmentBytes - offset)
-            try appender.writeZeros(count, at: offset)
-            if inPieces || offset + count == segmentBytes { try appender.file.sync() }
+            try file.writeZeros(count, at: offset)
+            if inPieces || offset + count == segmentBytes { try file.sync() }
         }
     }
 }
