@@ -94,6 +94,7 @@ struct Cluster {
     @discardableResult
     mutating func advance(_ seconds: UInt64 = 0) -> String {
         time += seconds
+        inputs.watch(view, at: time)
         view[kind] = RolloutController.advance(kind, in: view, inputs, at: time) ?? view[kind]
         return String(rollout.summary(in: view).split(separator: " (deadline")[0])
     }

@@ -134,12 +134,17 @@ import Wire
         #expect(cluster.rollout.trials.map(\.unit) == (fails ? [] : ["other.service"]))
     }
 
-    @Test mutating func aSoakThatNobodyWatchedDoesNotEndAtOnce() throws {
+    @Test(arguments: [50, 60, 73, 100] as [UInt64], [false, true])
+    mutating func aSoakThatNobodyWatchedWaitsForFreshReports(gap: UInt64, lostStore: Bool) throws {
         try rebootCanary()
         cluster.set(trial.unit, on: "w")
         cluster.advance()
-        #expect(cluster.advance(100).hasSuffix("to stay healthy for 60 s"))
-        #expect(cluster.advance(5).hasSuffix("waiting for 'm2' to install version 2"))
+        var withoutStore = cluster.view
+        withoutStore.store = nil
+        cluster.inputs.watch(lostStore ? withoutStore : nil, at: cluster.time)
+        #expect(cluster.advance(gap).hasSuffix("to stay healthy for 60 s"))
+        #expect(cluster.advance(14).hasSuffix("to stay healthy for 60 s"))
+        #expect(cluster.advance(1).hasSuffix("waiting for 'm2' to install version 2"))
     }
 
     @Test mutating func aCanaryThatIsOfflineProvesNothingEitherWay() throws {

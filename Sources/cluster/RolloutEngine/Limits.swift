@@ -7,8 +7,8 @@ package enum RolloutLimits {
     static let share = 10
     /// How long all must be healthy after a wave that needs no soak.
     static let settle: UInt64 = 5
-    /// If the end of a soak is noticed this late, the store or the scheduler was down.
-    static let unwatched: UInt64 = 15
+    /// After the store or the scheduler was down, the machines renew their reports in this time.
+    static let freshReports: UInt64 = 15
     /// How long a problem must last to fail a step. After an outage, the units that depend on the
     /// absent one need time to recover.
     static let failing: UInt64 = 30

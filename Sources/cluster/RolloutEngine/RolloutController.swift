@@ -12,8 +12,15 @@ package struct RolloutInputs: Equatable, Sendable {
     package var reports: [String: ChangeReport] = [:]
     /// The addresses that refused a new connection, for those of `RolloutEffects.probes` that were made.
     package var probes: [RolloutProbe: [String]] = [:]
+    /// Since when this scheduler has led, with a current view of a store that has a leader.
+    private(set) var watchedSince: UInt64?
 
     package init() {}
+
+    /// `cluster` is nil while this scheduler does not lead, or its view may be out of date.
+    package mutating func watch(_ cluster: ClusterView?, at time: UInt64) {
+        watchedSince = cluster?.store?.leading == nil ? nil : min(watchedSince ?? time, time)
+    }
 }
 
 /// Moves a rollout on. Machines act on their stage in its record, and report in records of their own.

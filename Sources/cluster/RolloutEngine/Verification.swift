@@ -215,17 +215,14 @@ extension RolloutController {
         let isNew =
             !rollout.trials.isEmpty || units.contains { !proven.contains($0.unit.application) }
         let span = isNew ? soak : min(soak, RolloutLimits.settle)
-        // Nobody was watching, and the reports may be as old.
-        if time > rollout.healthySince + span + RolloutLimits.unwatched {
-            rollout.healthySince = time + min(span, RolloutLimits.settle) - span
-        }
-        guard time < rollout.healthySince + span else { return pass() }
+        let end = max(
+            rollout.healthySince + span,
+            (inputs.watchedSince ?? time) + min(span, RolloutLimits.freshReports))
+        guard time < end else { return pass() }
         let subject =
             isNew
             ? "the applications on \(listed(machines: verifying))" : listed(machines: verifying)
-        report(
-            waitingFor: "\(subject) to stay healthy for \(span) s",
-            until: rollout.healthySince + span)
+        report(waitingFor: "\(subject) to stay healthy for \(span) s", until: end)
     }
 
     private mutating func pass() {

@@ -232,10 +232,13 @@ final class World {
         if hasStore {
             if scheduler == nil || happens(perMillion: 3_000) {
                 scheduler = SimulatedScheduler(seed: generator.next())
+                inputs.watch(nil, at: time)
             }
             var leader = scheduler.take()
             leader?.tick(in: self)
             scheduler = leader
+        } else {
+            inputs.watch(nil, at: time)
         }
         var assignments: [String: [(unit: String, Assignment)]] = [:]
         for unit in units.map(\.description) {

@@ -68,10 +68,10 @@ final class RolloutDriver {
         let (cluster, started) = (mirror.view, Loop.clock)
         let new = cluster.rolloutHints
         if new != exchange(&hints, with: new) { onHints(new) }
-        var tasks: [Task] = []
-        if mirror.staleness == nil, stale.isEmpty, let leading = leadership() {
-            tasks = decide(cluster, leading)
-        }
+        let leading = mirror.staleness == nil && stale.isEmpty ? leadership() : nil
+        let time = Loop.wallClock.nanoseconds / 1_000_000_000
+        inputs.watch(leading == nil ? nil : cluster, at: time)
+        let tasks = leading.map { decide(cluster, $0, at: time) } ?? []
         let isActive = RolloutKind.allCases.contains { cluster.active($0) != nil }
         let rest = Instant.Span(
             nanoseconds: Loop.clock.since(started).nanoseconds * RolloutDriver.idleFactor)
@@ -86,8 +86,7 @@ final class RolloutDriver {
     }
 
     /// The effects of the stored record come first: they are valid only until it changes.
-    private func decide(_ cluster: ClusterView, _ leading: Compare) -> [Task] {
-        let time = Loop.wallClock.nanoseconds / 1_000_000_000
+    private func decide(_ cluster: ClusterView, _ leading: Compare, at time: UInt64) -> [Task] {
         let effects = RolloutEffects(cluster, inputs, at: time)
         prober.run(effects.probes, in: cluster)
         inputs.probes = prober.results

@@ -28,6 +28,7 @@ struct SimulatedScheduler {
 
     private func advanceRollouts(in world: World) {
         world.cluster.store = world.storeReport
+        world.inputs.watch(world.cluster, at: world.time)
         let effects = RolloutEffects(world.cluster, world.inputs, at: world.time)
         for write in effects.writes {
             world.write(write.transaction(text: nil, at: world.now).success)
