@@ -56,10 +56,19 @@ def backup_problems():
     return [(problem["kind"], problem["subject"]) for problem in problems if problem["kind"].startswith("backup")]
 
 
+def await_backup_units(name):
+    """The backup of volumes and images follows the store's in the background, and has a result of its own."""
+    for unit in ("martlet-backup.service", "martlet-backup-volumes.service"):
+        until(f"{unit} on {name} has ended",
+              lambda: not show(name, unit, "Job") and show(name, unit, "ActiveState") in ("inactive", "failed"))
+
+
 def run_backup_unit(name):
     """Makes a backup due, and returns whether the unit succeeded."""
     node(name, "find", "/var/lib/martlet/backups", "-type", "f", "-delete")
-    return node(name, "systemctl", "start", "martlet-backup.service", check=False).returncode == 0
+    done = node(name, "systemctl", "start", "martlet-backup.service", check=False)
+    await_backup_units(name)
+    return done.returncode == 0
 
 
 def test_the_timer_takes_a_backup_that_the_directory_opens():
@@ -72,8 +81,7 @@ def test_the_timer_takes_a_backup_that_the_directory_opens():
     # The following tests start the unit themselves.
     for member in MEMBERS:
         node(member, "systemctl", "stop", "martlet-backup.timer")
-        until(f"the run on {member} has ended",
-              lambda: show(member, "martlet-backup.service", "ActiveState") == "inactive")
+        await_backup_units(member)
     assert "not verified" in operator("backup", "get", name, "--output", "/run/scheduled.backup").stdout
     done = operator("store", "restore", "/run/scheduled.backup", "--data-dir", "/var/tmp/restored", "--json",
                     "--config", f"{FOLDER}/config")
@@ -93,9 +101,12 @@ def test_members_check_a_directory_and_send_backups_there():
     assert {row["name"]: row["kept_by"] for row in backups()}[taken] == ["n2", "/var/tmp/target"]
 
     node("n1", "rm", "-r", "/var/tmp/target")
-    assert not run_backup_unit("n1") and backup_problems() == [("backup-not-sent", "n1")]
+    assert not run_backup_unit("n1")
+    assert sorted(backup_problems()) == [("backup-failed", "cluster"), ("backup-not-sent", "n1")]
     node("n1", "install", "-d", "-m", "700", "-o", "martlet", "/var/tmp/target")
-    assert run_backup_unit("n1") and backup_problems() == [] and node("n1", "ls", "/var/tmp/target").stdout
+    assert run_backup_unit("n1")
+    assert backup_problems() == []
+    assert node("n1", "ls", "/var/tmp/target").stdout
 
 
 @slow
