@@ -2,6 +2,11 @@ import CloudConfig
 import Testing
 
 @Suite struct ProxyTests {
+    @Test func aWrongPortIsReportedOnce() {
+        let reading = read("martlet: {proxy: {http: 'http://u:p@proxy:31x'}}")
+        #expect(reading.lines == ["line 2: error: 'http' must be an http or https URL"])
+    }
+
     @Test(arguments: [("Pw0#", "Pw0%23"), ("Pw0/?@%", "Pw0%2F%3F%40%25"), ("Pw0%23$", "Pw0%23$")])
     func aPasswordGetsItsEscapes(written: String, used: String) throws {
         let url = "'http://ops:\(written)@192.0.2.1:3128'"

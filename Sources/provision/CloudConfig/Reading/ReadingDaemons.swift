@@ -91,7 +91,7 @@ extension Reader {
         let isSwitch = key.hasPrefix("no-") || ["rebalance", "kernel-routes"].contains(key)
         return items.compactMap { item in
             guard !isSwitch else { return flag(item, key).map { ($0 ? "yes" : "no", item.line) } }
-            return (key == "proxy" ? proxyURL(item, key) : oneLine(item, key)).map {
+            return (key == "proxy" ? daemonProxy(item) : oneLine(item, key)).map {
                 ($0, item.line)
             }
         }

@@ -54,16 +54,19 @@ extension Reader {
         generate("/etc/profile.d/martlet-proxy.sh", [Reader.profile], line: line)
     }
 
+    /// A daemon's own proxy, which may have any scheme that libcurl knows, or none.
+    mutating func daemonProxy(_ value: YAML) -> String? {
+        guard let url = proxyURL(value, "proxy") else { return nil }
+        if !url.isEmpty, Names.endpoint(ofURL: url) == nil {
+            warning(value.line, "the host or the port in 'proxy' is not valid")
+        }
+        return url
+    }
+
     /// Adds the escapes that the user and password lack. A proxy has no path, so they end at the last '@'.
-    mutating func proxyURL(_ value: YAML, _ key: String) -> String? {
+    private mutating func proxyURL(_ value: YAML, _ key: String) -> String? {
         guard let url = oneLine(value, key) else { return nil }
         let start = url.firstRange(of: "://")?.upperBound ?? url.startIndex
-        let host = url[(url.lastIndex(of: "@") ?? start)...].prefix { $0 != "/" }
-        if !host.hasSuffix("]"), let colon = host.lastIndex(of: ":"),
-            UInt16(host[colon...].dropFirst()) == nil
-        {
-            warning(value.line, "the port in '\(key)' is not a number up to 65535")
-        }
         guard let end = url[start...].lastIndex(of: "@") else { return url }
         let login = Reader.escaped(login: Array(url[start..<end].utf8))
         if login != url[start..<end] {
