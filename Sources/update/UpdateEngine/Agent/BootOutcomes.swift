@@ -30,7 +30,7 @@ extension UpdateAgent {
     private mutating func noteMissedBoot(of staged: String, _ view: MachineView) {
         let reason = "the boot loader did not start slot \(view.table.passive)"
         if let pending = journal.pending, pending.missedBoots < Limits.repeatedReboots,
-            pending.origin == .rollout || pending.origin == .source && policy.strategy != .off
+            pending.origin == .rollout || rebootsUnasked
         {
             journal.pending?.missedBoots += 1
             return journal.note("\(reason); trying again", at: view.time)

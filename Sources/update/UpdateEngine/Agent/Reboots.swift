@@ -11,6 +11,9 @@ extension UpdateAgent {
         case withLock(drainSeconds: UInt32, wave: UInt64 = 0)
     }
 
+    /// Whether the pending release needs neither a rollout nor an operator to be booted.
+    var rebootsUnasked: Bool { journal.pending?.origin == .source && policy.strategy != .off }
+
     /// Nil if the machine should not reboot now. If one is pending, `progress` then says why.
     mutating func rebootOrder(_ view: MachineView) -> RebootOrder? {
         if journal.rebootRequest == view.boot {
@@ -22,7 +25,7 @@ extension UpdateAgent {
         {
             return rebootOrder(in: rollout, view)
         }
-        guard journal.pending?.origin == .source, policy.strategy != .off, journal.hold.isEmpty,
+        guard rebootsUnasked, journal.hold.isEmpty,
             view.cluster?.activeRollout == nil, failedPeer(staged, view) == nil
         else {
             progress = "waiting for a reboot into version \(staged)"
