@@ -72,6 +72,8 @@ def test_a_certificate_with_a_wrong_byte_stays_out_of_the_bundle():
     damaged = ssl.DER_cert_to_PEM_cert(der.replace(b"\xa0\x03\x02", b"\xa0\x03\x04", 1))
     result = apply(TRUSTING.replace(json.dumps(AUTHORITY), json.dumps(damaged)), code=1)
     assert "cloud-config-1.crt' is damaged" in errors(result)[0] and bundle_stamp() == stamp
+    result = apply(TRUSTING.replace(json.dumps(AUTHORITY), json.dumps(AUTHORITY * 70 + damaged)), code=1)
+    assert ".crt' is damaged" in errors(result)[0] and bundle_stamp() == stamp
     assert not errors(apply(TRUSTING)) and is_trusted()
 
 

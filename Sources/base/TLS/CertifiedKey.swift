@@ -66,12 +66,14 @@ package struct CertifiedKey {
 
 extension Certificate {
     /// All certificates of a PEM file, in order; at least one.
-    package static func all(pem: Bytes) throws(CertificateError) -> [Certificate] {
+    package static func all(pem: Bytes, limit: Int = Limits.certificates) throws(CertificateError)
+        -> [Certificate]
+    {
         let memory = MemoryBIO(reading: pem)
         var found: [Certificate] = []
         while let raw = unsafe PEM_read_bio_X509(memory.raw, nil, nil, nil) {
             unsafe found.append(Certificate(owning: raw))
-            guard found.count <= Limits.certificates else { throw .tooManyCertificates }
+            guard found.count <= limit else { throw .tooManyCertificates }
         }
         let reason = ctls_reason(ERR_peek_last_error())
         ERR_clear_error()

@@ -58,7 +58,7 @@ extension Provisioner {
         for name in try tree.names(in: Paths.trustedCertificates) where name.hasSuffix(".crt") {
             let path = "\(Paths.trustedCertificates)/\(name)"
             let pem = try tree.read(path) ?? []
-            do { _ = try Certificate.all(pem: pem.span) } catch {
+            do { _ = try Certificate.all(pem: pem.span, limit: .max) } catch {
                 guard case .badCertificate = error else { continue }
                 throw Diagnostic(
                     .error, "the CA certificates are not updated: \(quoted(path)) is damaged")
