@@ -55,13 +55,15 @@ final class MemberDaemon {
 
     /// Runs until the member stops and returns the exit code.
     func run() -> Int32 {
-        MemoryTrimmer.keepFreedMemory()
         do throws(StartupError) {
             try start()
         } catch {
             log.error(error.description)
             return error.exitStatus.rawValue
         }
+        // LMDB has now allocated its 2 MiB list of dirty pages. As a mapping of its own it takes
+        // memory only where it is used, whereas on the heap calloc would touch all of it.
+        MemoryTrimmer.keepFreedMemory()
         loop.run()
         runFile?.recordCleanExit()
         return exitStatus.rawValue
