@@ -207,7 +207,7 @@ package struct ProxyConfig: Equatable, Sendable {
         let checks =
             "default-server check inter 2s fastinter 250ms downinter 500ms fall 2 rise 1 "
             + "observe layer4 error-limit 1 on-error fail-check"
-        let servers = slots.servers.enumerated().map { index, server in
+        let servers: [String] = slots.servers.enumerated().map { index, server in
             guard let server else { return "server s\(index) 127.0.0.1:1 disabled" }
             let host = server.address.contains(":") ? "[\(server.address)]" : server.address
             return "server s\(index) \(host):\(server.port) weight \(server.weight)"
@@ -216,8 +216,10 @@ package struct ProxyConfig: Equatable, Sendable {
             "http-reuse always", "retry-on conn-failure empty-response", checks + " tcp-ut 2s",
         ]
         let writes = ["http-reuse never", "option http-server-close", checks]
-        return [(name, reads), (name + ".write", writes)].flatMap { title, options in
-            ["", "backend \(title)"] + (options + servers).map { "    " + $0 }
+        func backend(_ title: String, _ options: [String]) -> [String] {
+            let lines: [String] = (options + servers).map { "    \($0)" }
+            return ["", "backend \(title)"] + lines
         }
+        return backend(name, reads) + backend(name + ".write", writes)
     }
 }

@@ -19,13 +19,14 @@ extension DashboardView {
         }
         let units = Set(application.units + [name])
         let services = Set(cluster.instances.keys.filter { units.contains($0.unit) }.map(\.service))
-        let problems = cluster.problems(at: now).map { ($0, $0.subject) }.filter {
-            $1.kind == .unit && units.contains($1.name)
-                || $1.kind == .service && services.contains($1.name)
+        let problems = cluster.problems(at: now).filter { problem in
+            let subject = problem.subject
+            if subject.kind == .unit { return units.contains(subject.name) }
+            return subject.kind == .service && services.contains(subject.name)
         }
         let rows = unitRows.filter { units.contains($0.unit) }
         let details = JSON([
-            "problems": .array(problems.prefix(Page.size).map { DashboardView.json($0.0) }),
+            "problems": .array(problems.prefix(Page.size).map { DashboardView.json($0) }),
             "rows": .array(rows.prefix(Page.size).map(DashboardView.json)),
         ])
         return .object((application.json.members ?? []) + (details.members ?? []))

@@ -236,11 +236,13 @@ extension Plan.Entry {
 extension CloudConfig {
     /// The paths whose present content the plan depends on.
     package func inspectedPaths(for machine: MachineFacts) -> [String] {
-        [Paths.hosts, Paths.environment] + files.filter(\.appends).map(\.path)
-            + (timeZone.map { [Paths.timeZones, "\(Paths.timeZones)/\($0.value)"] } ?? [])
-            + SSHKeyPlan.users(of: self, machine).compactMap(machine.accounts.home).flatMap {
-                [$0, $0 + SSHKeyPlan.file]
-            }
+        var paths: [String] = [Paths.hosts, Paths.environment]
+        paths += files.filter(\.appends).map(\.path)
+        if let timeZone { paths += [Paths.timeZones, "\(Paths.timeZones)/\(timeZone.value)"] }
+        for home in SSHKeyPlan.users(of: self, machine).compactMap(machine.accounts.home) {
+            paths += [home, home + SSHKeyPlan.file]
+        }
+        return paths
     }
 
     /// The errors of the plan that occur on every machine.
