@@ -1,4 +1,4 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 import Glibc
 import PackageDescription
 
@@ -30,19 +30,15 @@ let settings: [SwiftSetting] = [
 ]
 
 /// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
-/// the store with its IO, and the code that reads whole images and volumes. They keep their assertions.
+/// the store with its IO, and the code that reads whole images. They keep their assertions.
 let optimised = [
-    "Base", "Wire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
-    "ReleaseBundle", "VolumeFiles",
+    "Base", "StoreWire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
+    "ReleaseBundle",
 ]
 
-/// The simulators, and the cores that need speed only there. Swift optimises them but LLVM does not,
-/// which takes 40% less time.
-let simulated = [
-    "UnitFiles", "Placement", "Scheduling", "BootSlots", "UpdateEngine", "RolloutEngine",
-    "Simulation",
-    "ClusterSimulation", "UpdateSimulation",
-]
+/// The simulators, which `compose/up` does not build. Swift optimises them but LLVM does not, which
+/// takes 40% less time.
+let simulated = ["Simulation", "ClusterSimulation", "UpdateSimulation"]
 
 func optimisation(of name: String) -> [SwiftSetting] {
     guard !isIncremental, (optimised + simulated).contains(name) else { return [] }
@@ -160,7 +156,8 @@ let package = Package(
         library("base/TOML", ["Base"]),
         library("base/Prometheus", ["Base"]),
         // protocol
-        library("protocol/Wire", ["CProtobuf", "Base"]),
+        library("protocol/StoreWire", ["CProtobuf", "Base"]),
+        library("protocol/Wire", ["StoreWire", "CProtobuf", "Base"]),
         library("protocol/RPC", ["EventLoop", "TLS", "Wire", "Base"]),
         library("protocol/Client", ["RPC", "EventLoop", "TLS", "Wire", "Base"]),
         // host
@@ -568,7 +565,7 @@ let package = Package(
                 "ClusterModel", "Problems", "Plans", "Offers", "UnitFiles", "TLS", "Wire", "Base",
             ]),
         tests("BaseTests", ["Base"]),
-        tests("WireTests", ["Wire", "CProtobuf", "Base"]),
+        tests("WireTests", ["Wire", "StoreWire", "CProtobuf", "Base"]),
         tests("RaftTests", ["Raft", "Base"], resources: ["Transcripts"]),
         tests("MVCCTests", ["MVCC", "Base"]),
         tests("WALTests", ["WAL", "Base"]),

@@ -9,7 +9,8 @@ enum Layers {
 
     /// Targets without IO. They import no system module.
     static let pure: Set = [
-        "Base", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog", "KeysAPI",
+        "Base", "StoreWire", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog",
+        "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
         "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Compose", "Store", "RPC", "Client",
         "Passwords",

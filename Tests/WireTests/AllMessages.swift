@@ -1,6 +1,6 @@
 // Made by proto/generate. Do not edit.
 
-@testable import Wire
+import Wire
 
 let allMessages: [any (WireMessage & Packed).Type] = [
     ResponseHeader.self,

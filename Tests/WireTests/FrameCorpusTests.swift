@@ -2,7 +2,7 @@ import Base
 import Foundation
 import Testing
 
-@testable import Wire
+@testable import StoreWire
 
 /// Runs on what FrameFuzz keeps, whole and damaged.
 @Suite struct FrameCorpusTests {

@@ -1,7 +1,7 @@
 import Base
 import Testing
 
-@testable import Wire
+@testable import StoreWire
 
 @Suite struct FrameTests {
     let frame: [UInt8] = {

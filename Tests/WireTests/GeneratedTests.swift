@@ -40,10 +40,10 @@ import Testing
     }
 
     @Test func nothingElseLiesAmongTheMessages() throws {
-        let folder = Self.root.appending(path: "Sources/protocol/Wire/Messages")
-        #expect(
-            try files(in: folder).sorted()
-                == Self.protos().map { $0.capitalized + "Messages.swift" })
+        let found = try ["StoreWire", "Wire"].flatMap {
+            try files(in: Self.root.appending(path: "Sources/protocol/\($0)/Messages"))
+        }
+        #expect(try found.sorted() == Self.protos().map { $0.capitalized + "Messages.swift" })
     }
 
     /// The files of `proto/`, without their ending, in order.

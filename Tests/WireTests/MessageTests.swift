@@ -1,7 +1,8 @@
 import Base
 import Testing
+import Wire
 
-@testable import Wire
+@testable import StoreWire
 
 @Suite struct MessageTests {
     @Test func putIsLaidOutAsProtobuf() throws {

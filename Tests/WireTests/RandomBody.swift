@@ -1,7 +1,7 @@
 import Base
 import CProtobuf
 
-@testable import Wire
+@testable import StoreWire
 
 /// Bodies made up from protobuf-c's descriptors, without any of the code that is tested.
 struct RandomBody {
@@ -136,7 +136,7 @@ struct RandomBody {
 
 extension Packed {
     static var descriptor: UnsafePointer<ProtobufCMessageDescriptor> {
-        Arena.with(limit: .max) { arena in
+        MessageArena.with(limit: .max) { arena in
             UnsafeMutableRawPointer(fresh(in: arena))
                 .assumingMemoryBound(to: ProtobufCMessage.self).pointee.descriptor
         }

@@ -2,7 +2,7 @@ import Base
 import Glibc
 import Testing
 
-@testable import Wire
+@testable import StoreWire
 
 /// What the hottest messages cost, by hand and through protobuf-c. Prints, and judges nothing: a
 /// figure from a debug build says little. For real ones:

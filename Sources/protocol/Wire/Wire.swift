@@ -1,15 +1,8 @@
-/// The wire format: frames with checksums (`FrameReader`, `FrameHeader`) and the protobuf
-/// messages in them.
+/// The whole protocol: `StoreWire`, and the messages of the other daemons and of the cluster's
+/// records, which `proto/generate` writes into `Messages/`.
 ///
-/// `proto/` specifies the protocol, and `proto/generate` generates `Messages/` from it.
-/// Messages are encoded and decoded by protobuf-c, except for the most frequent ones, which
-/// have hand-written fast paths (`FastPath`, `PutView`, `RangeView`). Invalid input is reported
-/// as a `FrameFault` or `MessageFault`, and nothing of it is kept.
+/// These messages are a target of their own because they need no speed: the debug build does not
+/// optimise them.
 ///
-/// Invariants:
-/// - Encodings that protobuf parsers treat differently are rejected before protobuf-c sees them
-///   (`MessageValidator`).
-/// - Any input takes bounded time, stack and memory (`Limits`).
-/// - Encoding is canonical: equal messages have equal bytes.
-///
-/// Imports: `CProtobuf`, `Base`. Never: sockets, files, clocks.
+/// Imports: `StoreWire`, `CProtobuf`, `Base`. Never: sockets, files, clocks.
+@_exported public import StoreWire

@@ -84,15 +84,15 @@ find_swift() {
             [[ -x $candidate/swift ]] && PATH=$candidate:$PATH && break
         done
     fi
-    have swift || fail "no Swift toolchain found. Install Swift 6.2 or newer for Debian 12:" \
+    have swift || fail "no Swift toolchain found. Install Swift 6.3 or newer for Debian 12:" \
         "get swiftly from https://www.swift.org/install/linux/ and run" \
         "'swiftly install latest', then try again."
     local version
     version=$(swift --version 2>/dev/null | grep -oE 'Swift version [0-9]+\.[0-9]+' | head -n 1)
     version=${version##* }
     local major=${version%%.*} minor=${version##*.}
-    ((${major:-0} > 6 || (${major:-0} == 6 && ${minor:-0} >= 2))) ||
-        fail "'$(command -v swift)' is version '${version:-unknown}'; 6.2 or newer is required." \
+    ((${major:-0} > 6 || (${major:-0} == 6 && ${minor:-0} >= 3))) ||
+        fail "'$(command -v swift)' is version '${version:-unknown}'; 6.3 or newer is required." \
             "Run 'swiftly install latest' (https://www.swift.org/install/linux/)."
 }
 

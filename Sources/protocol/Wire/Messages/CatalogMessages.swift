@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/catalog.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum ServiceTransport: RawRepresentable, Hashable, Sendable {
     case tcp
@@ -81,18 +82,18 @@ extension ServiceLabel {
 }
 
 extension ServiceLabel: @unsafe Packed {
-    static var name: StaticString { "Label" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Label>) {
+    package static var name: StaticString { "Label" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Label>) {
         unsafe martlet__catalog__label__init(raw)
     }
 
-    init(unpacking raw: Martlet__Catalog__Label) {
+    package init(unpacking raw: Martlet__Catalog__Label) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         value = unsafe String(unpacking: raw.value)
     }
 
-    func pack(into raw: inout Martlet__Catalog__Label, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Catalog__Label, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.value = arena.copy(value)
     }
@@ -180,12 +181,12 @@ extension Instance {
 }
 
 extension Instance: @unsafe Packed {
-    static var name: StaticString { "Instance" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Instance>) {
+    package static var name: StaticString { "Instance" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Instance>) {
         unsafe martlet__catalog__instance__init(raw)
     }
 
-    init(unpacking raw: Martlet__Catalog__Instance) {
+    package init(unpacking raw: Martlet__Catalog__Instance) {
         self.init()
         service = unsafe String(unpacking: raw.service)
         machine = unsafe String(unpacking: raw.machine)
@@ -206,7 +207,7 @@ extension Instance: @unsafe Packed {
         containerPort = unsafe raw.container_port
     }
 
-    func pack(into raw: inout Martlet__Catalog__Instance, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Catalog__Instance, _ arena: MessageArena) {
         unsafe raw.service = arena.copy(service)
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.unit = arena.copy(unit)
@@ -268,12 +269,12 @@ extension NodeRecord {
 }
 
 extension NodeRecord: @unsafe Packed {
-    static var name: StaticString { "Node" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Node>) {
+    package static var name: StaticString { "Node" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Catalog__Node>) {
         unsafe martlet__catalog__node__init(raw)
     }
 
-    init(unpacking raw: Martlet__Catalog__Node) {
+    package init(unpacking raw: Martlet__Catalog__Node) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         addresses = unsafe Array(unpacking: raw.addresses, raw.n_addresses)
@@ -282,7 +283,7 @@ extension NodeRecord: @unsafe Packed {
         unreachable = unsafe Array(unpacking: raw.unreachable, raw.n_unreachable)
     }
 
-    func pack(into raw: inout Martlet__Catalog__Node, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Catalog__Node, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.n_addresses = addresses.count
         unsafe raw.addresses = arena.copy(addresses)

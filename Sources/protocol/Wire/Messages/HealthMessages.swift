@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/health.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 /// A second machine wants the name or the machine ID of one that is in the cluster.
 package struct NameConflict: WireMessage {
@@ -29,18 +30,18 @@ extension NameConflict {
 }
 
 extension NameConflict: @unsafe Packed {
-    static var name: StaticString { "NameConflict" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__NameConflict>) {
+    package static var name: StaticString { "NameConflict" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Health__NameConflict>) {
         unsafe martlet__health__name_conflict__init(raw)
     }
 
-    init(unpacking raw: Martlet__Health__NameConflict) {
+    package init(unpacking raw: Martlet__Health__NameConflict) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         reason = unsafe String(unpacking: raw.reason)
     }
 
-    func pack(into raw: inout Martlet__Health__NameConflict, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Health__NameConflict, _ arena: MessageArena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.reason = arena.copy(reason)
     }
@@ -68,17 +69,17 @@ extension BanRecord {
 }
 
 extension BanRecord: @unsafe Packed {
-    static var name: StaticString { "BanRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__BanRecord>) {
+    package static var name: StaticString { "BanRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Health__BanRecord>) {
         unsafe martlet__health__ban_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Health__BanRecord) {
+    package init(unpacking raw: Martlet__Health__BanRecord) {
         self.init()
         machines = unsafe Array(unpacking: raw.machines, raw.n_machines)
     }
 
-    func pack(into raw: inout Martlet__Health__BanRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Health__BanRecord, _ arena: MessageArena) {
         unsafe raw.n_machines = machines.count
         unsafe raw.machines = arena.copy(machines)
     }
@@ -135,12 +136,12 @@ extension ProblemRecord {
 }
 
 extension ProblemRecord: @unsafe Packed {
-    static var name: StaticString { "ProblemRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__ProblemRecord>) {
+    package static var name: StaticString { "ProblemRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Health__ProblemRecord>) {
         unsafe martlet__health__problem_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Health__ProblemRecord) {
+    package init(unpacking raw: Martlet__Health__ProblemRecord) {
         self.init()
         kind = unsafe String(unpacking: raw.kind)
         isError = unsafe raw.is_error != 0
@@ -153,7 +154,7 @@ extension ProblemRecord: @unsafe Packed {
         announcedTo = unsafe raw.announced_to
     }
 
-    func pack(into raw: inout Martlet__Health__ProblemRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Health__ProblemRecord, _ arena: MessageArena) {
         unsafe raw.kind = arena.copy(kind)
         unsafe raw.is_error = isError ? 1 : 0
         unsafe raw.subject_kind = arena.copy(subjectKind)
@@ -195,19 +196,19 @@ extension WebhookStatus {
 }
 
 extension WebhookStatus: @unsafe Packed {
-    static var name: StaticString { "WebhookStatus" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Health__WebhookStatus>) {
+    package static var name: StaticString { "WebhookStatus" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Health__WebhookStatus>) {
         unsafe martlet__health__webhook_status__init(raw)
     }
 
-    init(unpacking raw: Martlet__Health__WebhookStatus) {
+    package init(unpacking raw: Martlet__Health__WebhookStatus) {
         self.init()
         urlHash = unsafe raw.url_hash
         failure = unsafe String(unpacking: raw.failure)
         since = unsafe raw.since
     }
 
-    func pack(into raw: inout Martlet__Health__WebhookStatus, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Health__WebhookStatus, _ arena: MessageArena) {
         unsafe raw.url_hash = urlHash
         unsafe raw.failure = arena.copy(failure)
         unsafe raw.since = since

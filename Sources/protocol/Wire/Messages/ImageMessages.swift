@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/image.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 package struct ImageBlob: WireMessage {
     /// The 32 bytes of its SHA-256 digest.
@@ -28,18 +29,18 @@ extension ImageBlob {
 }
 
 extension ImageBlob: @unsafe Packed {
-    static var name: StaticString { "ImageBlob" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageBlob>) {
+    package static var name: StaticString { "ImageBlob" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageBlob>) {
         unsafe martlet__image__image_blob__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImageBlob) {
+    package init(unpacking raw: Martlet__Image__ImageBlob) {
         self.init()
         sha256 = unsafe [UInt8](unpacking: raw.sha256)
         size = unsafe raw.size
     }
 
-    func pack(into raw: inout Martlet__Image__ImageBlob, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImageBlob, _ arena: MessageArena) {
         unsafe raw.sha256 = arena.copy(sha256)
         unsafe raw.size = size
     }
@@ -79,12 +80,12 @@ extension ImagePlatform {
 }
 
 extension ImagePlatform: @unsafe Packed {
-    static var name: StaticString { "ImagePlatform" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImagePlatform>) {
+    package static var name: StaticString { "ImagePlatform" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImagePlatform>) {
         unsafe martlet__image__image_platform__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImagePlatform) {
+    package init(unpacking raw: Martlet__Image__ImagePlatform) {
         self.init()
         architecture = unsafe String(unpacking: raw.architecture)
         manifest = unsafe ImageBlob?(unpacking: raw.manifest)
@@ -92,7 +93,7 @@ extension ImagePlatform: @unsafe Packed {
         layers = unsafe Array(unpacking: raw.layers, raw.n_layers)
     }
 
-    func pack(into raw: inout Martlet__Image__ImagePlatform, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImagePlatform, _ arena: MessageArena) {
         unsafe raw.architecture = arena.copy(architecture)
         unsafe raw.manifest = arena.copy(manifest)
         unsafe raw.config = arena.copy(config)
@@ -142,12 +143,12 @@ extension PushedImage {
 }
 
 extension PushedImage: @unsafe Packed {
-    static var name: StaticString { "PushedImage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__PushedImage>) {
+    package static var name: StaticString { "PushedImage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__PushedImage>) {
         unsafe martlet__image__pushed_image__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__PushedImage) {
+    package init(unpacking raw: Martlet__Image__PushedImage) {
         self.init()
         index = unsafe ImageBlob?(unpacking: raw.index)
         platforms = unsafe Array(unpacking: raw.platforms, raw.n_platforms)
@@ -156,7 +157,7 @@ extension PushedImage: @unsafe Packed {
         unusedSince = unsafe raw.unused_since
     }
 
-    func pack(into raw: inout Martlet__Image__PushedImage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__PushedImage, _ arena: MessageArena) {
         unsafe raw.index = arena.copy(index)
         unsafe raw.n_platforms = platforms.count
         unsafe raw.platforms = arena.copy(platforms)
@@ -208,12 +209,12 @@ extension BlobInventory {
 }
 
 extension BlobInventory: @unsafe Packed {
-    static var name: StaticString { "BlobInventory" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__BlobInventory>) {
+    package static var name: StaticString { "BlobInventory" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__BlobInventory>) {
         unsafe martlet__image__blob_inventory__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__BlobInventory) {
+    package init(unpacking raw: Martlet__Image__BlobInventory) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         blobs = unsafe [UInt8](unpacking: raw.blobs)
@@ -222,7 +223,7 @@ extension BlobInventory: @unsafe Packed {
         storedBytes = unsafe raw.stored_bytes
     }
 
-    func pack(into raw: inout Martlet__Image__BlobInventory, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__BlobInventory, _ arena: MessageArena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.blobs = arena.copy(blobs)
         unsafe raw.n_uploads = uploads.count
@@ -265,12 +266,12 @@ extension ImageUploadRequest {
 }
 
 extension ImageUploadRequest: @unsafe Packed {
-    static var name: StaticString { "ImageUploadRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageUploadRequest>) {
+    package static var name: StaticString { "ImageUploadRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageUploadRequest>) {
         unsafe martlet__image__image_upload_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImageUploadRequest) {
+    package init(unpacking raw: Martlet__Image__ImageUploadRequest) {
         self.init()
         sha256 = unsafe [UInt8](unpacking: raw.sha256)
         offset = unsafe raw.offset
@@ -278,7 +279,7 @@ extension ImageUploadRequest: @unsafe Packed {
         isLast = unsafe raw.is_last != 0
     }
 
-    func pack(into raw: inout Martlet__Image__ImageUploadRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImageUploadRequest, _ arena: MessageArena) {
         unsafe raw.sha256 = arena.copy(sha256)
         unsafe raw.offset = offset
         unsafe raw.bytes = arena.copy(bytes)
@@ -302,16 +303,16 @@ extension ImageUploadResponse {
 }
 
 extension ImageUploadResponse: @unsafe Packed {
-    static var name: StaticString { "ImageUploadResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageUploadResponse>) {
+    package static var name: StaticString { "ImageUploadResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageUploadResponse>) {
         unsafe martlet__image__image_upload_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImageUploadResponse) {
+    package init(unpacking raw: Martlet__Image__ImageUploadResponse) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Image__ImageUploadResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImageUploadResponse, _ arena: MessageArena) {
     }
 }
 
@@ -344,19 +345,19 @@ extension ImageFetchRequest {
 }
 
 extension ImageFetchRequest: @unsafe Packed {
-    static var name: StaticString { "ImageFetchRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageFetchRequest>) {
+    package static var name: StaticString { "ImageFetchRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageFetchRequest>) {
         unsafe martlet__image__image_fetch_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImageFetchRequest) {
+    package init(unpacking raw: Martlet__Image__ImageFetchRequest) {
         self.init()
         sha256 = unsafe [UInt8](unpacking: raw.sha256)
         offset = unsafe raw.offset
         verify = unsafe raw.verify != 0
     }
 
-    func pack(into raw: inout Martlet__Image__ImageFetchRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImageFetchRequest, _ arena: MessageArena) {
         unsafe raw.sha256 = arena.copy(sha256)
         unsafe raw.offset = offset
         unsafe raw.verify = verify ? 1 : 0
@@ -386,18 +387,18 @@ extension ImageFetchResponse {
 }
 
 extension ImageFetchResponse: @unsafe Packed {
-    static var name: StaticString { "ImageFetchResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageFetchResponse>) {
+    package static var name: StaticString { "ImageFetchResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Image__ImageFetchResponse>) {
         unsafe martlet__image__image_fetch_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Image__ImageFetchResponse) {
+    package init(unpacking raw: Martlet__Image__ImageFetchResponse) {
         self.init()
         bytes = unsafe [UInt8](unpacking: raw.bytes)
         isLast = unsafe raw.is_last != 0
     }
 
-    func pack(into raw: inout Martlet__Image__ImageFetchResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Image__ImageFetchResponse, _ arena: MessageArena) {
         unsafe raw.bytes = arena.copy(bytes)
         unsafe raw.is_last = isLast ? 1 : 0
     }

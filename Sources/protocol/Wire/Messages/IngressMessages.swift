@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/ingress.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 package struct IngressHead: WireMessage {
     package var generation: UInt64
@@ -30,19 +31,19 @@ extension IngressHead {
 }
 
 extension IngressHead: @unsafe Packed {
-    static var name: StaticString { "IngressHead" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressHead>) {
+    package static var name: StaticString { "IngressHead" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressHead>) {
         unsafe martlet__ingress__ingress_head__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__IngressHead) {
+    package init(unpacking raw: Martlet__Ingress__IngressHead) {
         self.init()
         generation = unsafe raw.generation
         machines = unsafe Array(unpacking: raw.machines, raw.n_machines)
         orderer = unsafe String(unpacking: raw.orderer)
     }
 
-    func pack(into raw: inout Martlet__Ingress__IngressHead, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__IngressHead, _ arena: MessageArena) {
         unsafe raw.generation = generation
         unsafe raw.n_machines = machines.count
         unsafe raw.machines = arena.copy(machines)
@@ -76,18 +77,18 @@ extension IngressTarget {
 }
 
 extension IngressTarget: @unsafe Packed {
-    static var name: StaticString { "IngressTarget" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressTarget>) {
+    package static var name: StaticString { "IngressTarget" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressTarget>) {
         unsafe martlet__ingress__ingress_target__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__IngressTarget) {
+    package init(unpacking raw: Martlet__Ingress__IngressTarget) {
         self.init()
         service = unsafe String(unpacking: raw.service)
         port = unsafe raw.port
     }
 
-    func pack(into raw: inout Martlet__Ingress__IngressTarget, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__IngressTarget, _ arena: MessageArena) {
         unsafe raw.service = arena.copy(service)
         unsafe raw.port = port
     }
@@ -118,18 +119,18 @@ extension IngressRule {
 }
 
 extension IngressRule: @unsafe Packed {
-    static var name: StaticString { "IngressRule" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressRule>) {
+    package static var name: StaticString { "IngressRule" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressRule>) {
         unsafe martlet__ingress__ingress_rule__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__IngressRule) {
+    package init(unpacking raw: Martlet__Ingress__IngressRule) {
         self.init()
         path = unsafe String(unpacking: raw.path)
         targets = unsafe Array(unpacking: raw.targets, raw.n_targets)
     }
 
-    func pack(into raw: inout Martlet__Ingress__IngressRule, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__IngressRule, _ arena: MessageArena) {
         unsafe raw.path = arena.copy(path)
         unsafe raw.n_targets = targets.count
         unsafe raw.targets = arena.copy(targets)
@@ -161,18 +162,18 @@ extension RefusedClaim {
 }
 
 extension RefusedClaim: @unsafe Packed {
-    static var name: StaticString { "RefusedClaim" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__RefusedClaim>) {
+    package static var name: StaticString { "RefusedClaim" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__RefusedClaim>) {
         unsafe martlet__ingress__refused_claim__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__RefusedClaim) {
+    package init(unpacking raw: Martlet__Ingress__RefusedClaim) {
         self.init()
         unit = unsafe String(unpacking: raw.unit)
         reason = unsafe String(unpacking: raw.reason)
     }
 
-    func pack(into raw: inout Martlet__Ingress__RefusedClaim, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__RefusedClaim, _ arena: MessageArena) {
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.reason = arena.copy(reason)
     }
@@ -213,12 +214,12 @@ extension DomainRecord {
 }
 
 extension DomainRecord: @unsafe Packed {
-    static var name: StaticString { "DomainRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__DomainRecord>) {
+    package static var name: StaticString { "DomainRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__DomainRecord>) {
         unsafe martlet__ingress__domain_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__DomainRecord) {
+    package init(unpacking raw: Martlet__Ingress__DomainRecord) {
         self.init()
         namespace = unsafe String(unpacking: raw.namespace_)
         rules = unsafe Array(unpacking: raw.rules, raw.n_rules)
@@ -226,7 +227,7 @@ extension DomainRecord: @unsafe Packed {
         generation = unsafe raw.generation
     }
 
-    func pack(into raw: inout Martlet__Ingress__DomainRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__DomainRecord, _ arena: MessageArena) {
         unsafe raw.namespace_ = arena.copy(namespace)
         unsafe raw.n_rules = rules.count
         unsafe raw.rules = arena.copy(rules)
@@ -277,12 +278,12 @@ extension IngressSettings {
 }
 
 extension IngressSettings: @unsafe Packed {
-    static var name: StaticString { "IngressSettings" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressSettings>) {
+    package static var name: StaticString { "IngressSettings" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressSettings>) {
         unsafe martlet__ingress__ingress_settings__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__IngressSettings) {
+    package init(unpacking raw: Martlet__Ingress__IngressSettings) {
         self.init()
         directory = unsafe String(unpacking: raw.directory)
         contact = unsafe String(unpacking: raw.contact)
@@ -291,7 +292,7 @@ extension IngressSettings: @unsafe Packed {
         floatingAddress = unsafe String(unpacking: raw.floating_address)
     }
 
-    func pack(into raw: inout Martlet__Ingress__IngressSettings, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__IngressSettings, _ arena: MessageArena) {
         unsafe raw.directory = arena.copy(directory)
         unsafe raw.contact = arena.copy(contact)
         unsafe raw.directory_ca = arena.copy(directoryCa)
@@ -328,19 +329,19 @@ extension AcmeAccount {
 }
 
 extension AcmeAccount: @unsafe Packed {
-    static var name: StaticString { "AcmeAccount" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__AcmeAccount>) {
+    package static var name: StaticString { "AcmeAccount" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__AcmeAccount>) {
         unsafe martlet__ingress__acme_account__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__AcmeAccount) {
+    package init(unpacking raw: Martlet__Ingress__AcmeAccount) {
         self.init()
         thumbprint = unsafe String(unpacking: raw.thumbprint)
         directory = unsafe String(unpacking: raw.directory)
         contact = unsafe String(unpacking: raw.contact)
     }
 
-    func pack(into raw: inout Martlet__Ingress__AcmeAccount, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__AcmeAccount, _ arena: MessageArena) {
         unsafe raw.thumbprint = arena.copy(thumbprint)
         unsafe raw.directory = arena.copy(directory)
         unsafe raw.contact = arena.copy(contact)
@@ -389,12 +390,12 @@ extension DomainCertificate {
 }
 
 extension DomainCertificate: @unsafe Packed {
-    static var name: StaticString { "DomainCertificate" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__DomainCertificate>) {
+    package static var name: StaticString { "DomainCertificate" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__DomainCertificate>) {
         unsafe martlet__ingress__domain_certificate__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__DomainCertificate) {
+    package init(unpacking raw: Martlet__Ingress__DomainCertificate) {
         self.init()
         names = unsafe Array(unpacking: raw.names, raw.n_names)
         id = unsafe String(unpacking: raw.id)
@@ -404,7 +405,7 @@ extension DomainCertificate: @unsafe Packed {
         directory = unsafe String(unpacking: raw.directory)
     }
 
-    func pack(into raw: inout Martlet__Ingress__DomainCertificate, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__DomainCertificate, _ arena: MessageArena) {
         unsafe raw.n_names = names.count
         unsafe raw.names = arena.copy(names)
         unsafe raw.id = arena.copy(id)
@@ -438,18 +439,18 @@ extension OrderAttempt {
 }
 
 extension OrderAttempt: @unsafe Packed {
-    static var name: StaticString { "OrderAttempt" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__OrderAttempt>) {
+    package static var name: StaticString { "OrderAttempt" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__OrderAttempt>) {
         unsafe martlet__ingress__order_attempt__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__OrderAttempt) {
+    package init(unpacking raw: Martlet__Ingress__OrderAttempt) {
         self.init()
         time = unsafe raw.time
         succeeded = unsafe raw.succeeded != 0
     }
 
-    func pack(into raw: inout Martlet__Ingress__OrderAttempt, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__OrderAttempt, _ arena: MessageArena) {
         unsafe raw.time = time
         unsafe raw.succeeded = succeeded ? 1 : 0
     }
@@ -504,12 +505,12 @@ extension OrderRecord {
 }
 
 extension OrderRecord: @unsafe Packed {
-    static var name: StaticString { "OrderRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__OrderRecord>) {
+    package static var name: StaticString { "OrderRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__OrderRecord>) {
         unsafe martlet__ingress__order_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__OrderRecord) {
+    package init(unpacking raw: Martlet__Ingress__OrderRecord) {
         self.init()
         directory = unsafe String(unpacking: raw.directory)
         attempts = unsafe Array(unpacking: raw.attempts, raw.n_attempts)
@@ -520,7 +521,7 @@ extension OrderRecord: @unsafe Packed {
         isRequested = unsafe raw.is_requested != 0
     }
 
-    func pack(into raw: inout Martlet__Ingress__OrderRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__OrderRecord, _ arena: MessageArena) {
         unsafe raw.directory = arena.copy(directory)
         unsafe raw.n_attempts = attempts.count
         unsafe raw.attempts = arena.copy(attempts)
@@ -583,12 +584,12 @@ extension IngressStatus {
 }
 
 extension IngressStatus: @unsafe Packed {
-    static var name: StaticString { "IngressStatus" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressStatus>) {
+    package static var name: StaticString { "IngressStatus" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressStatus>) {
         unsafe martlet__ingress__ingress_status__init(raw)
     }
 
-    init(unpacking raw: Martlet__Ingress__IngressStatus) {
+    package init(unpacking raw: Martlet__Ingress__IngressStatus) {
         self.init()
         isServing = unsafe raw.is_serving != 0
         generation = unsafe raw.generation
@@ -600,7 +601,7 @@ extension IngressStatus: @unsafe Packed {
         floatingFailure = unsafe String(unpacking: raw.floating_failure)
     }
 
-    func pack(into raw: inout Martlet__Ingress__IngressStatus, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Ingress__IngressStatus, _ arena: MessageArena) {
         unsafe raw.is_serving = isServing ? 1 : 0
         unsafe raw.generation = generation
         unsafe raw.failure = arena.copy(failure)

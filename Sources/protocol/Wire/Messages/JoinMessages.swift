@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/join.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum JoinRole: RawRepresentable, Hashable, Sendable {
     case roleWorker
@@ -75,16 +76,16 @@ extension JoinStatusRequest {
 }
 
 extension JoinStatusRequest: @unsafe Packed {
-    static var name: StaticString { "JoinStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinStatusRequest>) {
+    package static var name: StaticString { "JoinStatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinStatusRequest>) {
         unsafe martlet__join__join_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinStatusRequest) {
+    package init(unpacking raw: Martlet__Join__JoinStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Join__JoinStatusRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinStatusRequest, _ arena: MessageArena) {
     }
 }
 
@@ -139,12 +140,12 @@ extension JoinStatusResponse {
 }
 
 extension JoinStatusResponse: @unsafe Packed {
-    static var name: StaticString { "JoinStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinStatusResponse>) {
+    package static var name: StaticString { "JoinStatusResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinStatusResponse>) {
         unsafe martlet__join__join_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinStatusResponse) {
+    package init(unpacking raw: Martlet__Join__JoinStatusResponse) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         joined = unsafe raw.joined != 0
@@ -155,7 +156,7 @@ extension JoinStatusResponse: @unsafe Packed {
         authorities = unsafe [UInt8](unpacking: raw.authorities)
     }
 
-    func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: MessageArena) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.joined = joined ? 1 : 0
         unsafe raw.ca = arena.copy(ca)
@@ -210,12 +211,12 @@ extension JoinRequest {
 }
 
 extension JoinRequest: @unsafe Packed {
-    static var name: StaticString { "JoinRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinRequest>) {
+    package static var name: StaticString { "JoinRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinRequest>) {
         unsafe martlet__join__join_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinRequest) {
+    package init(unpacking raw: Martlet__Join__JoinRequest) {
         self.init()
         token = unsafe String(unpacking: raw.token)
         machine = unsafe String(unpacking: raw.machine)
@@ -225,7 +226,7 @@ extension JoinRequest: @unsafe Packed {
         publicKey = unsafe [UInt8](unpacking: raw.public_key)
     }
 
-    func pack(into raw: inout Martlet__Join__JoinRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinRequest, _ arena: MessageArena) {
         unsafe raw.token = arena.copy(token)
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.machine_id = arena.copy(machineID)
@@ -261,18 +262,18 @@ extension JoinResponse {
 }
 
 extension JoinResponse: @unsafe Packed {
-    static var name: StaticString { "JoinResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinResponse>) {
+    package static var name: StaticString { "JoinResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinResponse>) {
         unsafe martlet__join__join_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinResponse) {
+    package init(unpacking raw: Martlet__Join__JoinResponse) {
         self.init()
         certificate = unsafe [UInt8](unpacking: raw.certificate)
         endpoints = unsafe Array(unpacking: raw.endpoints, raw.n_endpoints)
     }
 
-    func pack(into raw: inout Martlet__Join__JoinResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinResponse, _ arena: MessageArena) {
         unsafe raw.certificate = arena.copy(certificate)
         unsafe raw.n_endpoints = endpoints.count
         unsafe raw.endpoints = arena.copy(endpoints)
@@ -325,12 +326,12 @@ extension RecoveryRecord {
 }
 
 extension RecoveryRecord: @unsafe Packed {
-    static var name: StaticString { "RecoveryRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryRecord>) {
+    package static var name: StaticString { "RecoveryRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryRecord>) {
         unsafe martlet__join__recovery_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__RecoveryRecord) {
+    package init(unpacking raw: Martlet__Join__RecoveryRecord) {
         self.init()
         id = unsafe raw.id
         machine = unsafe String(unpacking: raw.machine)
@@ -340,7 +341,7 @@ extension RecoveryRecord: @unsafe Packed {
         finished = unsafe raw.finished != 0
     }
 
-    func pack(into raw: inout Martlet__Join__RecoveryRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__RecoveryRecord, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.n_replaced_clusters = replacedClusters.count
@@ -368,16 +369,16 @@ extension RecoveryStatusRequest {
 }
 
 extension RecoveryStatusRequest: @unsafe Packed {
-    static var name: StaticString { "RecoveryStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusRequest>) {
+    package static var name: StaticString { "RecoveryStatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusRequest>) {
         unsafe martlet__join__recovery_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__RecoveryStatusRequest) {
+    package init(unpacking raw: Martlet__Join__RecoveryStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Join__RecoveryStatusRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__RecoveryStatusRequest, _ arena: MessageArena) {
     }
 }
 
@@ -439,12 +440,12 @@ extension RecoveryStatusResponse {
 }
 
 extension RecoveryStatusResponse: @unsafe Packed {
-    static var name: StaticString { "RecoveryStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusResponse>) {
+    package static var name: StaticString { "RecoveryStatusResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoveryStatusResponse>) {
         unsafe martlet__join__recovery_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__RecoveryStatusResponse) {
+    package init(unpacking raw: Martlet__Join__RecoveryStatusResponse) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         store = unsafe StatusResponse?(unpacking: raw.store)
@@ -458,7 +459,9 @@ extension RecoveryStatusResponse: @unsafe Packed {
         failure = unsafe String(unpacking: raw.failure)
     }
 
-    func pack(into raw: inout Martlet__Join__RecoveryStatusResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Join__RecoveryStatusResponse, _ arena: MessageArena
+    ) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.store = arena.copy(store)
         unsafe raw.n_members = members.count
@@ -523,12 +526,12 @@ extension RecoverRequest {
 }
 
 extension RecoverRequest: @unsafe Packed {
-    static var name: StaticString { "RecoverRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverRequest>) {
+    package static var name: StaticString { "RecoverRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverRequest>) {
         unsafe martlet__join__recover_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__RecoverRequest) {
+    package init(unpacking raw: Martlet__Join__RecoverRequest) {
         self.init()
         action = unsafe RecoverAction(rawValue: Int32(bitPattern: raw.action.rawValue))
         recovery = unsafe RecoveryRecord?(unpacking: raw.recovery)
@@ -539,7 +542,7 @@ extension RecoverRequest: @unsafe Packed {
         replacesRunning = unsafe raw.replaces_running != 0
     }
 
-    func pack(into raw: inout Martlet__Join__RecoverRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__RecoverRequest, _ arena: MessageArena) {
         unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
         unsafe raw.recovery = arena.copy(recovery)
         unsafe raw.offset = offset
@@ -566,16 +569,16 @@ extension RecoverResponse {
 }
 
 extension RecoverResponse: @unsafe Packed {
-    static var name: StaticString { "RecoverResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverResponse>) {
+    package static var name: StaticString { "RecoverResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__RecoverResponse>) {
         unsafe martlet__join__recover_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__RecoverResponse) {
+    package init(unpacking raw: Martlet__Join__RecoverResponse) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Join__RecoverResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__RecoverResponse, _ arena: MessageArena) {
     }
 }
 
@@ -609,18 +612,18 @@ extension JoinNewCaRequest {
 }
 
 extension JoinNewCaRequest: @unsafe Packed {
-    static var name: StaticString { "JoinNewCaRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaRequest>) {
+    package static var name: StaticString { "JoinNewCaRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaRequest>) {
         unsafe martlet__join__join_new_ca_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinNewCaRequest) {
+    package init(unpacking raw: Martlet__Join__JoinNewCaRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         authorities = unsafe [UInt8](unpacking: raw.authorities)
     }
 
-    func pack(into raw: inout Martlet__Join__JoinNewCaRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinNewCaRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.authorities = arena.copy(authorities)
     }
@@ -642,15 +645,15 @@ extension JoinNewCaResponse {
 }
 
 extension JoinNewCaResponse: @unsafe Packed {
-    static var name: StaticString { "JoinNewCaResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaResponse>) {
+    package static var name: StaticString { "JoinNewCaResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Join__JoinNewCaResponse>) {
         unsafe martlet__join__join_new_ca_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Join__JoinNewCaResponse) {
+    package init(unpacking raw: Martlet__Join__JoinNewCaResponse) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Join__JoinNewCaResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Join__JoinNewCaResponse, _ arena: MessageArena) {
     }
 }

@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/machine.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 package struct CallTicket: WireMessage {
     /// 32 random bytes.
@@ -53,12 +54,12 @@ extension CallTicket {
 }
 
 extension CallTicket: @unsafe Packed {
-    static var name: StaticString { "CallTicket" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__CallTicket>) {
+    package static var name: StaticString { "CallTicket" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__CallTicket>) {
         unsafe martlet__machine__call_ticket__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__CallTicket) {
+    package init(unpacking raw: Martlet__Machine__CallTicket) {
         self.init()
         secret = unsafe [UInt8](unpacking: raw.secret)
         arguments = unsafe Array(unpacking: raw.arguments, raw.n_arguments)
@@ -69,7 +70,7 @@ extension CallTicket: @unsafe Packed {
         json = unsafe raw.json != 0
     }
 
-    func pack(into raw: inout Martlet__Machine__CallTicket, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Machine__CallTicket, _ arena: MessageArena) {
         unsafe raw.secret = arena.copy(secret)
         unsafe raw.n_arguments = arguments.count
         unsafe raw.arguments = arena.copy(arguments)
@@ -104,18 +105,18 @@ extension Window {
 }
 
 extension Window: @unsafe Packed {
-    static var name: StaticString { "Window" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__Window>) {
+    package static var name: StaticString { "Window" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__Window>) {
         unsafe martlet__machine__window__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__Window) {
+    package init(unpacking raw: Martlet__Machine__Window) {
         self.init()
         columns = unsafe raw.columns
         rows = unsafe raw.rows
     }
 
-    func pack(into raw: inout Martlet__Machine__Window, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Machine__Window, _ arena: MessageArena) {
         unsafe raw.columns = columns
         unsafe raw.rows = rows
     }
@@ -148,19 +149,19 @@ extension MachineCallRequest {
 }
 
 extension MachineCallRequest: @unsafe Packed {
-    static var name: StaticString { "MachineCallRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineCallRequest>) {
+    package static var name: StaticString { "MachineCallRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineCallRequest>) {
         unsafe martlet__machine__machine_call_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineCallRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineCallRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         secret = unsafe [UInt8](unpacking: raw.secret)
         window = unsafe Window?(unpacking: raw.window)
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineCallRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Machine__MachineCallRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.secret = arena.copy(secret)
         unsafe raw.window = arena.copy(window)
@@ -191,18 +192,18 @@ extension MachineOutput {
 }
 
 extension MachineOutput: @unsafe Packed {
-    static var name: StaticString { "MachineOutput" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineOutput>) {
+    package static var name: StaticString { "MachineOutput" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineOutput>) {
         unsafe martlet__machine__machine_output__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineOutput) {
+    package init(unpacking raw: Martlet__Machine__MachineOutput) {
         self.init()
         output = unsafe [UInt8](unpacking: raw.output)
         errors = unsafe [UInt8](unpacking: raw.errors)
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineOutput, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Machine__MachineOutput, _ arena: MessageArena) {
         unsafe raw.output = arena.copy(output)
         unsafe raw.errors = arena.copy(errors)
     }
@@ -231,17 +232,19 @@ extension MachineCallResponse {
 }
 
 extension MachineCallResponse: @unsafe Packed {
-    static var name: StaticString { "MachineCallResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineCallResponse>) {
+    package static var name: StaticString { "MachineCallResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineCallResponse>) {
         unsafe martlet__machine__machine_call_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineCallResponse) {
+    package init(unpacking raw: Martlet__Machine__MachineCallResponse) {
         self.init()
         code = unsafe raw.code
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineCallResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineCallResponse, _ arena: MessageArena
+    ) {
         unsafe raw.code = code
     }
 }
@@ -285,12 +288,12 @@ extension MachineInputRequest {
 }
 
 extension MachineInputRequest: @unsafe Packed {
-    static var name: StaticString { "MachineInputRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineInputRequest>) {
+    package static var name: StaticString { "MachineInputRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineInputRequest>) {
         unsafe martlet__machine__machine_input_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineInputRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineInputRequest) {
         self.init()
         call = unsafe raw.call
         bytes = unsafe [UInt8](unpacking: raw.bytes)
@@ -299,7 +302,9 @@ extension MachineInputRequest: @unsafe Packed {
         signal = unsafe raw.signal
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineInputRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineInputRequest, _ arena: MessageArena
+    ) {
         unsafe raw.call = call
         unsafe raw.bytes = arena.copy(bytes)
         unsafe raw.end = end ? 1 : 0
@@ -324,16 +329,18 @@ extension MachineInputResponse {
 }
 
 extension MachineInputResponse: @unsafe Packed {
-    static var name: StaticString { "MachineInputResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineInputResponse>) {
+    package static var name: StaticString { "MachineInputResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineInputResponse>) {
         unsafe martlet__machine__machine_input_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineInputResponse) {
+    package init(unpacking raw: Martlet__Machine__MachineInputResponse) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineInputResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineInputResponse, _ arena: MessageArena
+    ) {
     }
 }
 
@@ -354,16 +361,18 @@ extension MachineStatusRequest {
 }
 
 extension MachineStatusRequest: @unsafe Packed {
-    static var name: StaticString { "MachineStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineStatusRequest>) {
+    package static var name: StaticString { "MachineStatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineStatusRequest>) {
         unsafe martlet__machine__machine_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineStatusRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineStatusRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineStatusRequest, _ arena: MessageArena
+    ) {
     }
 }
 
@@ -419,12 +428,14 @@ extension MachineStatusResponse {
 }
 
 extension MachineStatusResponse: @unsafe Packed {
-    static var name: StaticString { "MachineStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineStatusResponse>) {
+    package static var name: StaticString { "MachineStatusResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Machine__MachineStatusResponse>
+    ) {
         unsafe martlet__machine__machine_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineStatusResponse) {
+    package init(unpacking raw: Martlet__Machine__MachineStatusResponse) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         boot = unsafe String(unpacking: raw.boot)
@@ -437,7 +448,9 @@ extension MachineStatusResponse: @unsafe Packed {
         memoryPressure = unsafe raw.memory_pressure
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineStatusResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineStatusResponse, _ arena: MessageArena
+    ) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.boot = arena.copy(boot)
         unsafe raw.version = arena.copy(version)
@@ -480,19 +493,21 @@ extension MachineReachRequest {
 }
 
 extension MachineReachRequest: @unsafe Packed {
-    static var name: StaticString { "MachineReachRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineReachRequest>) {
+    package static var name: StaticString { "MachineReachRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineReachRequest>) {
         unsafe martlet__machine__machine_reach_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineReachRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineReachRequest) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         machine = unsafe String(unpacking: raw.machine)
         connectOnly = unsafe raw.connect_only != 0
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineReachRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineReachRequest, _ arena: MessageArena
+    ) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.connect_only = connectOnly ? 1 : 0
@@ -520,17 +535,19 @@ extension MachineReachResponse {
 }
 
 extension MachineReachResponse: @unsafe Packed {
-    static var name: StaticString { "MachineReachResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineReachResponse>) {
+    package static var name: StaticString { "MachineReachResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineReachResponse>) {
         unsafe martlet__machine__machine_reach_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineReachResponse) {
+    package init(unpacking raw: Martlet__Machine__MachineReachResponse) {
         self.init()
         reached = unsafe raw.reached != 0
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineReachResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineReachResponse, _ arena: MessageArena
+    ) {
         unsafe raw.reached = reached ? 1 : 0
     }
 }
@@ -562,18 +579,22 @@ extension MachineDiagnosticsRequest {
 }
 
 extension MachineDiagnosticsRequest: @unsafe Packed {
-    static var name: StaticString { "MachineDiagnosticsRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsRequest>) {
+    package static var name: StaticString { "MachineDiagnosticsRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsRequest>
+    ) {
         unsafe martlet__machine__machine_diagnostics_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineDiagnosticsRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineDiagnosticsRequest) {
         self.init()
         logSeconds = unsafe raw.log_seconds
         timeoutSeconds = unsafe raw.timeout_seconds
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineDiagnosticsRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineDiagnosticsRequest, _ arena: MessageArena
+    ) {
         unsafe raw.log_seconds = logSeconds
         unsafe raw.timeout_seconds = timeoutSeconds
     }
@@ -607,19 +628,19 @@ extension DiagnosticFile {
 }
 
 extension DiagnosticFile: @unsafe Packed {
-    static var name: StaticString { "DiagnosticFile" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__DiagnosticFile>) {
+    package static var name: StaticString { "DiagnosticFile" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__DiagnosticFile>) {
         unsafe martlet__machine__diagnostic_file__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__DiagnosticFile) {
+    package init(unpacking raw: Martlet__Machine__DiagnosticFile) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         content = unsafe [UInt8](unpacking: raw.content)
         omission = unsafe String(unpacking: raw.omission)
     }
 
-    func pack(into raw: inout Martlet__Machine__DiagnosticFile, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Machine__DiagnosticFile, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.content = arena.copy(content)
         unsafe raw.omission = arena.copy(omission)
@@ -649,18 +670,22 @@ extension MachineDiagnosticsResponse {
 }
 
 extension MachineDiagnosticsResponse: @unsafe Packed {
-    static var name: StaticString { "MachineDiagnosticsResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsResponse>) {
+    package static var name: StaticString { "MachineDiagnosticsResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Machine__MachineDiagnosticsResponse>
+    ) {
         unsafe martlet__machine__machine_diagnostics_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineDiagnosticsResponse) {
+    package init(unpacking raw: Martlet__Machine__MachineDiagnosticsResponse) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         files = unsafe Array(unpacking: raw.files, raw.n_files)
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineDiagnosticsResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineDiagnosticsResponse, _ arena: MessageArena
+    ) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.n_files = files.count
         unsafe raw.files = arena.copy(files)
@@ -700,18 +725,20 @@ extension MachineTunnelRequest {
 }
 
 extension MachineTunnelRequest: @unsafe Packed {
-    static var name: StaticString { "MachineTunnelRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineTunnelRequest>) {
+    package static var name: StaticString { "MachineTunnelRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineTunnelRequest>) {
         unsafe martlet__machine__machine_tunnel_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Machine__MachineTunnelRequest) {
+    package init(unpacking raw: Martlet__Machine__MachineTunnelRequest) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         timeoutMs = unsafe raw.timeout_ms
     }
 
-    func pack(into raw: inout Martlet__Machine__MachineTunnelRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Machine__MachineTunnelRequest, _ arena: MessageArena
+    ) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.timeout_ms = timeoutMs
     }

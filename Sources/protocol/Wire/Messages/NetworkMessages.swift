@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/network.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 package struct NetworkHead: WireMessage {
     /// Such as "10.24.0.0/13". Empty while no machine wants the container network.
@@ -27,18 +28,18 @@ extension NetworkHead {
 }
 
 extension NetworkHead: @unsafe Packed {
-    static var name: StaticString { "NetworkHead" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkHead>) {
+    package static var name: StaticString { "NetworkHead" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkHead>) {
         unsafe martlet__network__network_head__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__NetworkHead) {
+    package init(unpacking raw: Martlet__Network__NetworkHead) {
         self.init()
         range = unsafe String(unpacking: raw.range)
         generation = unsafe raw.generation
     }
 
-    func pack(into raw: inout Martlet__Network__NetworkHead, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__NetworkHead, _ arena: MessageArena) {
         unsafe raw.range = arena.copy(range)
         unsafe raw.generation = generation
     }
@@ -89,12 +90,12 @@ extension NetworkPeer {
 }
 
 extension NetworkPeer: @unsafe Packed {
-    static var name: StaticString { "NetworkPeer" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkPeer>) {
+    package static var name: StaticString { "NetworkPeer" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkPeer>) {
         unsafe martlet__network__network_peer__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__NetworkPeer) {
+    package init(unpacking raw: Martlet__Network__NetworkPeer) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         subnet = unsafe String(unpacking: raw.subnet)
@@ -104,7 +105,7 @@ extension NetworkPeer: @unsafe Packed {
         sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
     }
 
-    func pack(into raw: inout Martlet__Network__NetworkPeer, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__NetworkPeer, _ arena: MessageArena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.subnet = arena.copy(subnet)
         unsafe raw.public_key = arena.copy(publicKey)
@@ -143,19 +144,19 @@ extension ServiceRecord {
 }
 
 extension ServiceRecord: @unsafe Packed {
-    static var name: StaticString { "ServiceRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__ServiceRecord>) {
+    package static var name: StaticString { "ServiceRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__ServiceRecord>) {
         unsafe martlet__network__service_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__ServiceRecord) {
+    package init(unpacking raw: Martlet__Network__ServiceRecord) {
         self.init()
         address = unsafe String(unpacking: raw.address)
         declared = unsafe raw.declared != 0
         route = unsafe String(unpacking: raw.route)
     }
 
-    func pack(into raw: inout Martlet__Network__ServiceRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__ServiceRecord, _ arena: MessageArena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.declared = declared ? 1 : 0
         unsafe raw.route = arena.copy(route)
@@ -191,19 +192,19 @@ extension OpenPort {
 }
 
 extension OpenPort: @unsafe Packed {
-    static var name: StaticString { "OpenPort" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__OpenPort>) {
+    package static var name: StaticString { "OpenPort" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__OpenPort>) {
         unsafe martlet__network__open_port__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__OpenPort) {
+    package init(unpacking raw: Martlet__Network__OpenPort) {
         self.init()
         ports = unsafe String(unpacking: raw.ports)
         sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
         reason = unsafe String(unpacking: raw.reason)
     }
 
-    func pack(into raw: inout Martlet__Network__OpenPort, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__OpenPort, _ arena: MessageArena) {
         unsafe raw.ports = arena.copy(ports)
         unsafe raw.n_sources = sources.count
         unsafe raw.sources = arena.copy(sources)
@@ -272,12 +273,12 @@ extension NetworkStatus {
 }
 
 extension NetworkStatus: @unsafe Packed {
-    static var name: StaticString { "NetworkStatus" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkStatus>) {
+    package static var name: StaticString { "NetworkStatus" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__NetworkStatus>) {
         unsafe martlet__network__network_status__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__NetworkStatus) {
+    package init(unpacking raw: Martlet__Network__NetworkStatus) {
         self.init()
         wantsNetwork = unsafe raw.wants_network != 0
         range = unsafe String(unpacking: raw.range)
@@ -293,7 +294,7 @@ extension NetworkStatus: @unsafe Packed {
         sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
     }
 
-    func pack(into raw: inout Martlet__Network__NetworkStatus, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__NetworkStatus, _ arena: MessageArena) {
         unsafe raw.wants_network = wantsNetwork ? 1 : 0
         unsafe raw.range = arena.copy(range)
         unsafe raw.public_key = arena.copy(publicKey)
@@ -335,18 +336,18 @@ extension SavedRecord {
 }
 
 extension SavedRecord: @unsafe Packed {
-    static var name: StaticString { "SavedRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecord>) {
+    package static var name: StaticString { "SavedRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecord>) {
         unsafe martlet__network__saved_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__SavedRecord) {
+    package init(unpacking raw: Martlet__Network__SavedRecord) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         value = unsafe [UInt8](unpacking: raw.value)
     }
 
-    func pack(into raw: inout Martlet__Network__SavedRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__SavedRecord, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.value = arena.copy(value)
     }
@@ -374,17 +375,17 @@ extension SavedRecords {
 }
 
 extension SavedRecords: @unsafe Packed {
-    static var name: StaticString { "SavedRecords" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecords>) {
+    package static var name: StaticString { "SavedRecords" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__SavedRecords>) {
         unsafe martlet__network__saved_records__init(raw)
     }
 
-    init(unpacking raw: Martlet__Network__SavedRecords) {
+    package init(unpacking raw: Martlet__Network__SavedRecords) {
         self.init()
         records = unsafe Array(unpacking: raw.records, raw.n_records)
     }
 
-    func pack(into raw: inout Martlet__Network__SavedRecords, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Network__SavedRecords, _ arena: MessageArena) {
         unsafe raw.n_records = records.count
         unsafe raw.records = arena.copy(records)
     }

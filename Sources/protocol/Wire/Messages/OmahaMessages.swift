@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/omaha.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum OmahaState: RawRepresentable, Hashable, Sendable {
     case idle
@@ -87,12 +88,12 @@ extension OmahaPackage {
 }
 
 extension OmahaPackage: @unsafe Packed {
-    static var name: StaticString { "OmahaPackage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaPackage>) {
+    package static var name: StaticString { "OmahaPackage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaPackage>) {
         unsafe martlet__omaha__omaha_package__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaPackage) {
+    package init(unpacking raw: Martlet__Omaha__OmahaPackage) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         baseVersion = unsafe String(unpacking: raw.base_version)
@@ -103,7 +104,7 @@ extension OmahaPackage: @unsafe Packed {
         sha256 = unsafe String(unpacking: raw.sha256)
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaPackage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaPackage, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.base_version = arena.copy(baseVersion)
         unsafe raw.board = arena.copy(board)
@@ -137,18 +138,18 @@ extension OmahaChannel {
 }
 
 extension OmahaChannel: @unsafe Packed {
-    static var name: StaticString { "OmahaChannel" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaChannel>) {
+    package static var name: StaticString { "OmahaChannel" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaChannel>) {
         unsafe martlet__omaha__omaha_channel__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaChannel) {
+    package init(unpacking raw: Martlet__Omaha__OmahaChannel) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         version = unsafe String(unpacking: raw.version)
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaChannel, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaChannel, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.version = arena.copy(version)
     }
@@ -179,18 +180,18 @@ extension OmahaStage {
 }
 
 extension OmahaStage: @unsafe Packed {
-    static var name: StaticString { "OmahaStage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaStage>) {
+    package static var name: StaticString { "OmahaStage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaStage>) {
         unsafe martlet__omaha__omaha_stage__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaStage) {
+    package init(unpacking raw: Martlet__Omaha__OmahaStage) {
         self.init()
         percent = unsafe raw.percent
         soakSeconds = unsafe raw.soak_seconds
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaStage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaStage, _ arena: MessageArena) {
         unsafe raw.percent = percent
         unsafe raw.soak_seconds = soakSeconds
     }
@@ -246,12 +247,12 @@ extension OmahaGroup {
 }
 
 extension OmahaGroup: @unsafe Packed {
-    static var name: StaticString { "OmahaGroup" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaGroup>) {
+    package static var name: StaticString { "OmahaGroup" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaGroup>) {
         unsafe martlet__omaha__omaha_group__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaGroup) {
+    package init(unpacking raw: Martlet__Omaha__OmahaGroup) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         channel = unsafe String(unpacking: raw.channel)
@@ -263,7 +264,7 @@ extension OmahaGroup: @unsafe Packed {
         timeoutSeconds = unsafe raw.timeout_seconds
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaGroup, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaGroup, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.channel = arena.copy(channel)
         unsafe raw.pin = arena.copy(pin)
@@ -315,12 +316,12 @@ extension OmahaApplication {
 }
 
 extension OmahaApplication: @unsafe Packed {
-    static var name: StaticString { "OmahaApplication" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaApplication>) {
+    package static var name: StaticString { "OmahaApplication" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaApplication>) {
         unsafe martlet__omaha__omaha_application__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaApplication) {
+    package init(unpacking raw: Martlet__Omaha__OmahaApplication) {
         self.init()
         id = unsafe String(unpacking: raw.id)
         name = unsafe String(unpacking: raw.name)
@@ -330,7 +331,7 @@ extension OmahaApplication: @unsafe Packed {
         extraFiles = unsafe Array(unpacking: raw.extra_files, raw.n_extra_files)
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaApplication, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaApplication, _ arena: MessageArena) {
         unsafe raw.id = arena.copy(id)
         unsafe raw.name = arena.copy(name)
         unsafe raw.n_packages = packages.count
@@ -390,12 +391,12 @@ extension OmahaStageRecord {
 }
 
 extension OmahaStageRecord: @unsafe Packed {
-    static var name: StaticString { "OmahaStageRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaStageRecord>) {
+    package static var name: StaticString { "OmahaStageRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaStageRecord>) {
         unsafe martlet__omaha__omaha_stage_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaStageRecord) {
+    package init(unpacking raw: Martlet__Omaha__OmahaStageRecord) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         stage = unsafe raw.stage
@@ -406,7 +407,7 @@ extension OmahaStageRecord: @unsafe Packed {
         acceptedFailures = unsafe raw.accepted_failures
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaStageRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaStageRecord, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.stage = stage
         unsafe raw.since = since
@@ -472,12 +473,12 @@ extension OmahaInstance {
 }
 
 extension OmahaInstance: @unsafe Packed {
-    static var name: StaticString { "OmahaInstance" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaInstance>) {
+    package static var name: StaticString { "OmahaInstance" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Omaha__OmahaInstance>) {
         unsafe martlet__omaha__omaha_instance__init(raw)
     }
 
-    init(unpacking raw: Martlet__Omaha__OmahaInstance) {
+    package init(unpacking raw: Martlet__Omaha__OmahaInstance) {
         self.init()
         alias = unsafe String(unpacking: raw.alias)
         group = unsafe String(unpacking: raw.group)
@@ -491,7 +492,7 @@ extension OmahaInstance: @unsafe Packed {
         silent = unsafe raw.silent != 0
     }
 
-    func pack(into raw: inout Martlet__Omaha__OmahaInstance, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Omaha__OmahaInstance, _ arena: MessageArena) {
         unsafe raw.alias = arena.copy(alias)
         unsafe raw.group = arena.copy(group)
         unsafe raw.version = arena.copy(version)

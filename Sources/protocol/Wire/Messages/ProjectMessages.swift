@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/project.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum ProjectPhase: RawRepresentable, Hashable, Sendable {
     /// To DEPLOYED, or to ROLLING_BACK if a service does not become healthy.
@@ -152,18 +153,18 @@ extension ServiceDependency {
 }
 
 extension ServiceDependency: @unsafe Packed {
-    static var name: StaticString { "ServiceDependency" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ServiceDependency>) {
+    package static var name: StaticString { "ServiceDependency" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ServiceDependency>) {
         unsafe martlet__project__service_dependency__init(raw)
     }
 
-    init(unpacking raw: Martlet__Project__ServiceDependency) {
+    package init(unpacking raw: Martlet__Project__ServiceDependency) {
         self.init()
         service = unsafe String(unpacking: raw.service)
         condition = unsafe DependencyCondition(rawValue: Int32(bitPattern: raw.condition.rawValue))
     }
 
-    func pack(into raw: inout Martlet__Project__ServiceDependency, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Project__ServiceDependency, _ arena: MessageArena) {
         unsafe raw.service = arena.copy(service)
         unsafe raw.condition = .init(rawValue: UInt32(bitPattern: condition.rawValue))
     }
@@ -219,12 +220,12 @@ extension ProjectService {
 }
 
 extension ProjectService: @unsafe Packed {
-    static var name: StaticString { "ProjectService" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectService>) {
+    package static var name: StaticString { "ProjectService" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectService>) {
         unsafe martlet__project__project_service__init(raw)
     }
 
-    init(unpacking raw: Martlet__Project__ProjectService) {
+    package init(unpacking raw: Martlet__Project__ProjectService) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         unit = unsafe String(unpacking: raw.unit)
@@ -236,7 +237,7 @@ extension ProjectService: @unsafe Packed {
         earlierUpdate = unsafe raw.earlier_update
     }
 
-    func pack(into raw: inout Martlet__Project__ProjectService, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Project__ProjectService, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.n_dependencies = dependencies.count
@@ -316,12 +317,12 @@ extension ProjectRecord {
 }
 
 extension ProjectRecord: @unsafe Packed {
-    static var name: StaticString { "ProjectRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectRecord>) {
+    package static var name: StaticString { "ProjectRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectRecord>) {
         unsafe martlet__project__project_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Project__ProjectRecord) {
+    package init(unpacking raw: Martlet__Project__ProjectRecord) {
         self.init()
         version = unsafe raw.version
         phase = unsafe ProjectPhase(rawValue: Int32(bitPattern: raw.phase.rawValue))
@@ -337,7 +338,7 @@ extension ProjectRecord: @unsafe Packed {
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
     }
 
-    func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
         unsafe raw.version = version
         unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
         unsafe raw.n_services = services.count
@@ -387,12 +388,12 @@ extension ProjectUnitState {
 }
 
 extension ProjectUnitState: @unsafe Packed {
-    static var name: StaticString { "ProjectUnitState" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnitState>) {
+    package static var name: StaticString { "ProjectUnitState" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnitState>) {
         unsafe martlet__project__project_unit_state__init(raw)
     }
 
-    init(unpacking raw: Martlet__Project__ProjectUnitState) {
+    package init(unpacking raw: Martlet__Project__ProjectUnitState) {
         self.init()
         text = unsafe String(unpacking: raw.text)
         count = unsafe raw.count
@@ -400,7 +401,7 @@ extension ProjectUnitState: @unsafe Packed {
         restarts = unsafe raw.restarts
     }
 
-    func pack(into raw: inout Martlet__Project__ProjectUnitState, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Project__ProjectUnitState, _ arena: MessageArena) {
         unsafe raw.text = arena.copy(text)
         unsafe raw.count = count
         unsafe raw.target = target
@@ -433,18 +434,18 @@ extension ProjectUnit {
 }
 
 extension ProjectUnit: @unsafe Packed {
-    static var name: StaticString { "ProjectUnit" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnit>) {
+    package static var name: StaticString { "ProjectUnit" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectUnit>) {
         unsafe martlet__project__project_unit__init(raw)
     }
 
-    init(unpacking raw: Martlet__Project__ProjectUnit) {
+    package init(unpacking raw: Martlet__Project__ProjectUnit) {
         self.init()
         wanted = unsafe ProjectUnitState?(unpacking: raw.wanted)
         before = unsafe ProjectUnitState?(unpacking: raw.before)
     }
 
-    func pack(into raw: inout Martlet__Project__ProjectUnit, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Project__ProjectUnit, _ arena: MessageArena) {
         unsafe raw.wanted = arena.copy(wanted)
         unsafe raw.before = arena.copy(before)
     }

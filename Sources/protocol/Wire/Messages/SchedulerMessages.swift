@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/scheduler.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 /// A unit's desired state; fleet's "target state".
 public enum UnitTarget: RawRepresentable, Hashable, Sendable {
@@ -201,12 +202,12 @@ extension UnitWish {
 }
 
 extension UnitWish: @unsafe Packed {
-    static var name: StaticString { "UnitWish" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__UnitWish>) {
+    package static var name: StaticString { "UnitWish" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__UnitWish>) {
         unsafe martlet__scheduler__unit_wish__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__UnitWish) {
+    package init(unpacking raw: Martlet__Scheduler__UnitWish) {
         self.init()
         text = unsafe String(unpacking: raw.text)
         target = unsafe UnitTarget(rawValue: Int32(bitPattern: raw.target.rawValue))
@@ -216,7 +217,7 @@ extension UnitWish: @unsafe Packed {
         paused = unsafe raw.paused
     }
 
-    func pack(into raw: inout Martlet__Scheduler__UnitWish, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__UnitWish, _ arena: MessageArena) {
         unsafe raw.text = arena.copy(text)
         unsafe raw.target = .init(rawValue: UInt32(bitPattern: target.rawValue))
         unsafe raw.count = count
@@ -265,12 +266,12 @@ extension RolloutRecord {
 }
 
 extension RolloutRecord: @unsafe Packed {
-    static var name: StaticString { "RolloutRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__RolloutRecord>) {
+    package static var name: StaticString { "RolloutRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__RolloutRecord>) {
         unsafe martlet__scheduler__rollout_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__RolloutRecord) {
+    package init(unpacking raw: Martlet__Scheduler__RolloutRecord) {
         self.init()
         before = unsafe String(unpacking: raw.before)
         hash = unsafe raw.hash
@@ -279,7 +280,7 @@ extension RolloutRecord: @unsafe Packed {
         since = unsafe raw.since
     }
 
-    func pack(into raw: inout Martlet__Scheduler__RolloutRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__RolloutRecord, _ arena: MessageArena) {
         unsafe raw.before = arena.copy(before)
         unsafe raw.hash = hash
         unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
@@ -337,12 +338,12 @@ extension JobRecord {
 }
 
 extension JobRecord: @unsafe Packed {
-    static var name: StaticString { "JobRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__JobRecord>) {
+    package static var name: StaticString { "JobRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__JobRecord>) {
         unsafe martlet__scheduler__job_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__JobRecord) {
+    package init(unpacking raw: Martlet__Scheduler__JobRecord) {
         self.init()
         run = unsafe raw.run
         version = unsafe raw.version
@@ -353,7 +354,7 @@ extension JobRecord: @unsafe Packed {
         attempts = unsafe Array(unpacking: raw.attempts, raw.n_attempts)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__JobRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__JobRecord, _ arena: MessageArena) {
         unsafe raw.run = run
         unsafe raw.version = version
         unsafe raw.through = through
@@ -395,19 +396,19 @@ extension JobAttempt {
 }
 
 extension JobAttempt: @unsafe Packed {
-    static var name: StaticString { "JobAttempt" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__JobAttempt>) {
+    package static var name: StaticString { "JobAttempt" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__JobAttempt>) {
         unsafe martlet__scheduler__job_attempt__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__JobAttempt) {
+    package init(unpacking raw: Martlet__Scheduler__JobAttempt) {
         self.init()
         instance = unsafe raw.instance
         machine = unsafe String(unpacking: raw.machine)
         reason = unsafe String(unpacking: raw.reason)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__JobAttempt, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__JobAttempt, _ arena: MessageArena) {
         unsafe raw.instance = instance
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.reason = arena.copy(reason)
@@ -466,12 +467,12 @@ extension RebootRecord {
 }
 
 extension RebootRecord: @unsafe Packed {
-    static var name: StaticString { "RebootRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__RebootRecord>) {
+    package static var name: StaticString { "RebootRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__RebootRecord>) {
         unsafe martlet__scheduler__reboot_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__RebootRecord) {
+    package init(unpacking raw: Martlet__Scheduler__RebootRecord) {
         self.init()
         asked = unsafe raw.asked
         granted = unsafe raw.granted
@@ -482,7 +483,7 @@ extension RebootRecord: @unsafe Packed {
         keepsUnits = unsafe raw.keeps_units != 0
     }
 
-    func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: MessageArena) {
         unsafe raw.asked = asked
         unsafe raw.granted = granted
         unsafe raw.reason = arena.copy(reason)
@@ -516,18 +517,18 @@ extension MachineLabel {
 }
 
 extension MachineLabel: @unsafe Packed {
-    static var name: StaticString { "MachineLabel" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineLabel>) {
+    package static var name: StaticString { "MachineLabel" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineLabel>) {
         unsafe martlet__scheduler__machine_label__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__MachineLabel) {
+    package init(unpacking raw: Martlet__Scheduler__MachineLabel) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         value = unsafe String(unpacking: raw.value)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__MachineLabel, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__MachineLabel, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.value = arena.copy(value)
     }
@@ -577,12 +578,12 @@ extension MachineLoad {
 }
 
 extension MachineLoad: @unsafe Packed {
-    static var name: StaticString { "MachineLoad" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineLoad>) {
+    package static var name: StaticString { "MachineLoad" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineLoad>) {
         unsafe martlet__scheduler__machine_load__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__MachineLoad) {
+    package init(unpacking raw: Martlet__Scheduler__MachineLoad) {
         self.init()
         cpu = unsafe raw.cpu
         memory = unsafe raw.memory
@@ -592,7 +593,7 @@ extension MachineLoad: @unsafe Packed {
         memoryStall = unsafe raw.memory_stall
     }
 
-    func pack(into raw: inout Martlet__Scheduler__MachineLoad, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__MachineLoad, _ arena: MessageArena) {
         unsafe raw.cpu = cpu
         unsafe raw.memory = memory
         unsafe raw.cpu_pressure = cpuPressure
@@ -683,12 +684,12 @@ extension MachineRecord {
 }
 
 extension MachineRecord: @unsafe Packed {
-    static var name: StaticString { "MachineRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineRecord>) {
+    package static var name: StaticString { "MachineRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineRecord>) {
         unsafe martlet__scheduler__machine_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__MachineRecord) {
+    package init(unpacking raw: Martlet__Scheduler__MachineRecord) {
         self.init()
         id = unsafe String(unpacking: raw.id)
         boot = unsafe String(unpacking: raw.boot)
@@ -708,7 +709,7 @@ extension MachineRecord: @unsafe Packed {
         copiesVolumes = unsafe raw.copies_volumes != 0
     }
 
-    func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
         unsafe raw.id = arena.copy(id)
         unsafe raw.boot = arena.copy(boot)
         unsafe raw.address = arena.copy(address)
@@ -758,19 +759,19 @@ extension DaemonState {
 }
 
 extension DaemonState: @unsafe Packed {
-    static var name: StaticString { "DaemonState" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DaemonState>) {
+    package static var name: StaticString { "DaemonState" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DaemonState>) {
         unsafe martlet__scheduler__daemon_state__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__DaemonState) {
+    package init(unpacking raw: Martlet__Scheduler__DaemonState) {
         self.init()
         unit = unsafe String(unpacking: raw.unit)
         failure = unsafe String(unpacking: raw.failure)
         since = unsafe raw.since
     }
 
-    func pack(into raw: inout Martlet__Scheduler__DaemonState, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__DaemonState, _ arena: MessageArena) {
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.failure = arena.copy(failure)
         unsafe raw.since = since
@@ -805,19 +806,19 @@ extension DiskUsage {
 }
 
 extension DiskUsage: @unsafe Packed {
-    static var name: StaticString { "DiskUsage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DiskUsage>) {
+    package static var name: StaticString { "DiskUsage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__DiskUsage>) {
         unsafe martlet__scheduler__disk_usage__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__DiskUsage) {
+    package init(unpacking raw: Martlet__Scheduler__DiskUsage) {
         self.init()
         path = unsafe String(unpacking: raw.path)
         usedPercent = unsafe raw.used_percent
         freeBytes = unsafe raw.free_bytes
     }
 
-    func pack(into raw: inout Martlet__Scheduler__DiskUsage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__DiskUsage, _ arena: MessageArena) {
         unsafe raw.path = arena.copy(path)
         unsafe raw.used_percent = usedPercent
         unsafe raw.free_bytes = freeBytes
@@ -848,18 +849,22 @@ extension CertificateValidity {
 }
 
 extension CertificateValidity: @unsafe Packed {
-    static var name: StaticString { "CertificateValidity" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__CertificateValidity>) {
+    package static var name: StaticString { "CertificateValidity" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Scheduler__CertificateValidity>
+    ) {
         unsafe martlet__scheduler__certificate_validity__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__CertificateValidity) {
+    package init(unpacking raw: Martlet__Scheduler__CertificateValidity) {
         self.init()
         notBefore = unsafe raw.not_before
         notAfter = unsafe raw.not_after
     }
 
-    func pack(into raw: inout Martlet__Scheduler__CertificateValidity, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Scheduler__CertificateValidity, _ arena: MessageArena
+    ) {
         unsafe raw.not_before = notBefore
         unsafe raw.not_after = notAfter
     }
@@ -903,12 +908,12 @@ extension MachineHealth {
 }
 
 extension MachineHealth: @unsafe Packed {
-    static var name: StaticString { "MachineHealth" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineHealth>) {
+    package static var name: StaticString { "MachineHealth" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineHealth>) {
         unsafe martlet__scheduler__machine_health__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__MachineHealth) {
+    package init(unpacking raw: Martlet__Scheduler__MachineHealth) {
         self.init()
         daemons = unsafe Array(unpacking: raw.daemons, raw.n_daemons)
         disks = unsafe Array(unpacking: raw.disks, raw.n_disks)
@@ -917,7 +922,7 @@ extension MachineHealth: @unsafe Packed {
         ca = unsafe CertificateValidity?(unpacking: raw.ca)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__MachineHealth, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__MachineHealth, _ arena: MessageArena) {
         unsafe raw.n_daemons = daemons.count
         unsafe raw.daemons = arena.copy(daemons)
         unsafe raw.n_disks = disks.count
@@ -980,12 +985,12 @@ extension VolumeRecord {
 }
 
 extension VolumeRecord: @unsafe Packed {
-    static var name: StaticString { "VolumeRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeRecord>) {
+    package static var name: StaticString { "VolumeRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeRecord>) {
         unsafe martlet__scheduler__volume_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__VolumeRecord) {
+    package init(unpacking raw: Martlet__Scheduler__VolumeRecord) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
@@ -998,7 +1003,7 @@ extension VolumeRecord: @unsafe Packed {
         resumes = unsafe raw.resumes != 0
     }
 
-    func pack(into raw: inout Martlet__Scheduler__VolumeRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__VolumeRecord, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.namespace_ = arena.copy(namespace)
@@ -1046,12 +1051,12 @@ extension VolumeUsage {
 }
 
 extension VolumeUsage: @unsafe Packed {
-    static var name: StaticString { "VolumeUsage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeUsage>) {
+    package static var name: StaticString { "VolumeUsage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeUsage>) {
         unsafe martlet__scheduler__volume_usage__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__VolumeUsage) {
+    package init(unpacking raw: Martlet__Scheduler__VolumeUsage) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
@@ -1059,7 +1064,7 @@ extension VolumeUsage: @unsafe Packed {
         modified = unsafe raw.modified
     }
 
-    func pack(into raw: inout Martlet__Scheduler__VolumeUsage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__VolumeUsage, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.size = size
@@ -1091,18 +1096,18 @@ extension VolumeInventory {
 }
 
 extension VolumeInventory: @unsafe Packed {
-    static var name: StaticString { "VolumeInventory" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeInventory>) {
+    package static var name: StaticString { "VolumeInventory" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeInventory>) {
         unsafe martlet__scheduler__volume_inventory__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__VolumeInventory) {
+    package init(unpacking raw: Martlet__Scheduler__VolumeInventory) {
         self.init()
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
         truncated = unsafe raw.truncated != 0
     }
 
-    func pack(into raw: inout Martlet__Scheduler__VolumeInventory, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__VolumeInventory, _ arena: MessageArena) {
         unsafe raw.n_volumes = volumes.count
         unsafe raw.volumes = arena.copy(volumes)
         unsafe raw.truncated = truncated ? 1 : 0
@@ -1149,12 +1154,12 @@ extension MachineMark {
 }
 
 extension MachineMark: @unsafe Packed {
-    static var name: StaticString { "MachineMark" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineMark>) {
+    package static var name: StaticString { "MachineMark" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__MachineMark>) {
         unsafe martlet__scheduler__machine_mark__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__MachineMark) {
+    package init(unpacking raw: Martlet__Scheduler__MachineMark) {
         self.init()
         labels = unsafe Array(unpacking: raw.labels, raw.n_labels)
         cordoned = unsafe raw.cordoned != 0
@@ -1163,7 +1168,7 @@ extension MachineMark: @unsafe Packed {
         movesVolumes = unsafe raw.moves_volumes != 0
     }
 
-    func pack(into raw: inout Martlet__Scheduler__MachineMark, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__MachineMark, _ arena: MessageArena) {
         unsafe raw.n_labels = labels.count
         unsafe raw.labels = arena.copy(labels)
         unsafe raw.cordoned = cordoned ? 1 : 0
@@ -1212,12 +1217,12 @@ extension Assignment {
 }
 
 extension Assignment: @unsafe Packed {
-    static var name: StaticString { "Assignment" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__Assignment>) {
+    package static var name: StaticString { "Assignment" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__Assignment>) {
         unsafe martlet__scheduler__assignment__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__Assignment) {
+    package init(unpacking raw: Martlet__Scheduler__Assignment) {
         self.init()
         text = unsafe String(unpacking: raw.text)
         target = unsafe AssignmentTarget(rawValue: Int32(bitPattern: raw.target.rawValue))
@@ -1226,7 +1231,7 @@ extension Assignment: @unsafe Packed {
         machineID = unsafe String(unpacking: raw.machine_id)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: MessageArena) {
         unsafe raw.text = arena.copy(text)
         unsafe raw.target = .init(rawValue: UInt32(bitPattern: target.rawValue))
         unsafe raw.restarts = restarts
@@ -1311,12 +1316,12 @@ extension UnitReport {
 }
 
 extension UnitReport: @unsafe Packed {
-    static var name: StaticString { "UnitReport" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__UnitReport>) {
+    package static var name: StaticString { "UnitReport" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__UnitReport>) {
         unsafe martlet__scheduler__unit_report__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__UnitReport) {
+    package init(unpacking raw: Martlet__Scheduler__UnitReport) {
         self.init()
         active = unsafe String(unpacking: raw.active)
         sub = unsafe String(unpacking: raw.sub)
@@ -1334,7 +1339,7 @@ extension UnitReport: @unsafe Packed {
         pulling = unsafe String(unpacking: raw.pulling)
     }
 
-    func pack(into raw: inout Martlet__Scheduler__UnitReport, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__UnitReport, _ arena: MessageArena) {
         unsafe raw.active = arena.copy(active)
         unsafe raw.sub = arena.copy(sub)
         unsafe raw.hash = hash
@@ -1377,18 +1382,18 @@ extension Verdict {
 }
 
 extension Verdict: @unsafe Packed {
-    static var name: StaticString { "Verdict" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__Verdict>) {
+    package static var name: StaticString { "Verdict" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__Verdict>) {
         unsafe martlet__scheduler__verdict__init(raw)
     }
 
-    init(unpacking raw: Martlet__Scheduler__Verdict) {
+    package init(unpacking raw: Martlet__Scheduler__Verdict) {
         self.init()
         reason = unsafe String(unpacking: raw.reason)
         since = unsafe raw.since
     }
 
-    func pack(into raw: inout Martlet__Scheduler__Verdict, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Scheduler__Verdict, _ arena: MessageArena) {
         unsafe raw.reason = arena.copy(reason)
         unsafe raw.since = since
     }

@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/update.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum SlotState: RawRepresentable, Hashable, Sendable {
     /// no boot entry
@@ -192,12 +193,12 @@ extension SlotStatus {
 }
 
 extension SlotStatus: @unsafe Packed {
-    static var name: StaticString { "SlotStatus" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__SlotStatus>) {
+    package static var name: StaticString { "SlotStatus" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__SlotStatus>) {
         unsafe martlet__update__slot_status__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__SlotStatus) {
+    package init(unpacking raw: Martlet__Update__SlotStatus) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         version = unsafe String(unpacking: raw.version)
@@ -207,7 +208,7 @@ extension SlotStatus: @unsafe Packed {
         next = unsafe raw.next != 0
     }
 
-    func pack(into raw: inout Martlet__Update__SlotStatus, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__SlotStatus, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.version = arena.copy(version)
         unsafe raw.state = .init(rawValue: UInt32(bitPattern: state.rawValue))
@@ -233,16 +234,16 @@ extension UpdateStatusRequest {
 }
 
 extension UpdateStatusRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateStatusRequest>) {
+    package static var name: StaticString { "UpdateStatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateStatusRequest>) {
         unsafe martlet__update__update_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateStatusRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateStatusRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateStatusRequest, _ arena: MessageArena) {
     }
 }
 
@@ -312,12 +313,12 @@ extension UpdateStatusResponse {
 }
 
 extension UpdateStatusResponse: @unsafe Packed {
-    static var name: StaticString { "UpdateStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateStatusResponse>) {
+    package static var name: StaticString { "UpdateStatusResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateStatusResponse>) {
         unsafe martlet__update__update_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateStatusResponse) {
+    package init(unpacking raw: Martlet__Update__UpdateStatusResponse) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         boot = unsafe String(unpacking: raw.boot)
@@ -333,7 +334,9 @@ extension UpdateStatusResponse: @unsafe Packed {
         lastCheck = unsafe String(unpacking: raw.last_check)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateStatusResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Update__UpdateStatusResponse, _ arena: MessageArena
+    ) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.boot = arena.copy(boot)
         unsafe raw.n_slots = slots.count
@@ -388,12 +391,12 @@ extension UpdateInstallRequest {
 }
 
 extension UpdateInstallRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateInstallRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateInstallRequest>) {
+    package static var name: StaticString { "UpdateInstallRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateInstallRequest>) {
         unsafe martlet__update__update_install_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateInstallRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateInstallRequest) {
         self.init()
         offset = unsafe raw.offset
         bytes = unsafe [UInt8](unpacking: raw.bytes)
@@ -401,7 +404,9 @@ extension UpdateInstallRequest: @unsafe Packed {
         allowDowngrade = unsafe raw.allow_downgrade != 0
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateInstallRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Update__UpdateInstallRequest, _ arena: MessageArena
+    ) {
         unsafe raw.offset = offset
         unsafe raw.bytes = arena.copy(bytes)
         unsafe raw.size = size
@@ -431,17 +436,17 @@ extension UpdateRebootRequest {
 }
 
 extension UpdateRebootRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateRebootRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRebootRequest>) {
+    package static var name: StaticString { "UpdateRebootRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRebootRequest>) {
         unsafe martlet__update__update_reboot_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateRebootRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateRebootRequest) {
         self.init()
         coordinated = unsafe raw.coordinated != 0
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateRebootRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateRebootRequest, _ arena: MessageArena) {
         unsafe raw.coordinated = coordinated ? 1 : 0
     }
 }
@@ -463,16 +468,18 @@ extension UpdateRollbackRequest {
 }
 
 extension UpdateRollbackRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateRollbackRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRollbackRequest>) {
+    package static var name: StaticString { "UpdateRollbackRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRollbackRequest>) {
         unsafe martlet__update__update_rollback_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateRollbackRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateRollbackRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateRollbackRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Update__UpdateRollbackRequest, _ arena: MessageArena
+    ) {
     }
 }
 
@@ -493,16 +500,16 @@ extension UpdateCheckRequest {
 }
 
 extension UpdateCheckRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateCheckRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateCheckRequest>) {
+    package static var name: StaticString { "UpdateCheckRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateCheckRequest>) {
         unsafe martlet__update__update_check_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateCheckRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateCheckRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateCheckRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateCheckRequest, _ arena: MessageArena) {
     }
 }
 
@@ -529,17 +536,17 @@ extension UpdateHoldRequest {
 }
 
 extension UpdateHoldRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateHoldRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateHoldRequest>) {
+    package static var name: StaticString { "UpdateHoldRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateHoldRequest>) {
         unsafe martlet__update__update_hold_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateHoldRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateHoldRequest) {
         self.init()
         reason = unsafe String(unpacking: raw.reason)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateHoldRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateHoldRequest, _ arena: MessageArena) {
         unsafe raw.reason = arena.copy(reason)
     }
 }
@@ -571,19 +578,19 @@ extension UpdateFetchRequest {
 }
 
 extension UpdateFetchRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateFetchRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFetchRequest>) {
+    package static var name: StaticString { "UpdateFetchRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFetchRequest>) {
         unsafe martlet__update__update_fetch_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateFetchRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateFetchRequest) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         baseVersion = unsafe String(unpacking: raw.base_version)
         offset = unsafe raw.offset
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateFetchRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateFetchRequest, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.base_version = arena.copy(baseVersion)
         unsafe raw.offset = offset
@@ -611,17 +618,17 @@ extension UpdateFetchResponse {
 }
 
 extension UpdateFetchResponse: @unsafe Packed {
-    static var name: StaticString { "UpdateFetchResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFetchResponse>) {
+    package static var name: StaticString { "UpdateFetchResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFetchResponse>) {
         unsafe martlet__update__update_fetch_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateFetchResponse) {
+    package init(unpacking raw: Martlet__Update__UpdateFetchResponse) {
         self.init()
         bytes = unsafe [UInt8](unpacking: raw.bytes)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateFetchResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateFetchResponse, _ arena: MessageArena) {
         unsafe raw.bytes = arena.copy(bytes)
     }
 }
@@ -648,17 +655,17 @@ extension UpdateProbeRequest {
 }
 
 extension UpdateProbeRequest: @unsafe Packed {
-    static var name: StaticString { "UpdateProbeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateProbeRequest>) {
+    package static var name: StaticString { "UpdateProbeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateProbeRequest>) {
         unsafe martlet__update__update_probe_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateProbeRequest) {
+    package init(unpacking raw: Martlet__Update__UpdateProbeRequest) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateProbeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateProbeRequest, _ arena: MessageArena) {
         unsafe raw.machine = arena.copy(machine)
     }
 }
@@ -695,12 +702,12 @@ extension ProbedService {
 }
 
 extension ProbedService: @unsafe Packed {
-    static var name: StaticString { "ProbedService" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ProbedService>) {
+    package static var name: StaticString { "ProbedService" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ProbedService>) {
         unsafe martlet__update__probed_service__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__ProbedService) {
+    package init(unpacking raw: Martlet__Update__ProbedService) {
         self.init()
         service = unsafe String(unpacking: raw.service)
         unit = unsafe String(unpacking: raw.unit)
@@ -708,7 +715,7 @@ extension ProbedService: @unsafe Packed {
         scheduled = unsafe raw.scheduled != 0
     }
 
-    func pack(into raw: inout Martlet__Update__ProbedService, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__ProbedService, _ arena: MessageArena) {
         unsafe raw.service = arena.copy(service)
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.failure = arena.copy(failure)
@@ -737,17 +744,17 @@ extension UpdateProbeResponse {
 }
 
 extension UpdateProbeResponse: @unsafe Packed {
-    static var name: StaticString { "UpdateProbeResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateProbeResponse>) {
+    package static var name: StaticString { "UpdateProbeResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateProbeResponse>) {
         unsafe martlet__update__update_probe_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateProbeResponse) {
+    package init(unpacking raw: Martlet__Update__UpdateProbeResponse) {
         self.init()
         services = unsafe Array(unpacking: raw.services, raw.n_services)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateProbeResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateProbeResponse, _ arena: MessageArena) {
         unsafe raw.n_services = services.count
         unsafe raw.services = arena.copy(services)
     }
@@ -777,18 +784,18 @@ extension ClusterVersionRange {
 }
 
 extension ClusterVersionRange: @unsafe Packed {
-    static var name: StaticString { "ClusterVersionRange" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ClusterVersionRange>) {
+    package static var name: StaticString { "ClusterVersionRange" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ClusterVersionRange>) {
         unsafe martlet__update__cluster_version_range__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__ClusterVersionRange) {
+    package init(unpacking raw: Martlet__Update__ClusterVersionRange) {
         self.init()
         lowest = unsafe raw.lowest
         highest = unsafe raw.highest
     }
 
-    func pack(into raw: inout Martlet__Update__ClusterVersionRange, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__ClusterVersionRange, _ arena: MessageArena) {
         unsafe raw.lowest = lowest
         unsafe raw.highest = highest
     }
@@ -818,18 +825,18 @@ extension KnownRelease {
 }
 
 extension KnownRelease: @unsafe Packed {
-    static var name: StaticString { "KnownRelease" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__KnownRelease>) {
+    package static var name: StaticString { "KnownRelease" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__KnownRelease>) {
         unsafe martlet__update__known_release__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__KnownRelease) {
+    package init(unpacking raw: Martlet__Update__KnownRelease) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         clusterVersions = unsafe ClusterVersionRange?(unpacking: raw.cluster_versions)
     }
 
-    func pack(into raw: inout Martlet__Update__KnownRelease, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__KnownRelease, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.cluster_versions = arena.copy(clusterVersions)
     }
@@ -874,12 +881,12 @@ extension CachedBundle {
 }
 
 extension CachedBundle: @unsafe Packed {
-    static var name: StaticString { "CachedBundle" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__CachedBundle>) {
+    package static var name: StaticString { "CachedBundle" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__CachedBundle>) {
         unsafe martlet__update__cached_bundle__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__CachedBundle) {
+    package init(unpacking raw: Martlet__Update__CachedBundle) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         baseVersion = unsafe String(unpacking: raw.base_version)
@@ -888,7 +895,7 @@ extension CachedBundle: @unsafe Packed {
         clusterVersions = unsafe ClusterVersionRange?(unpacking: raw.cluster_versions)
     }
 
-    func pack(into raw: inout Martlet__Update__CachedBundle, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__CachedBundle, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.base_version = arena.copy(baseVersion)
         unsafe raw.content = arena.copy(content)
@@ -937,12 +944,12 @@ extension UpdateFailure {
 }
 
 extension UpdateFailure: @unsafe Packed {
-    static var name: StaticString { "UpdateFailure" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFailure>) {
+    package static var name: StaticString { "UpdateFailure" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateFailure>) {
         unsafe martlet__update__update_failure__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateFailure) {
+    package init(unpacking raw: Martlet__Update__UpdateFailure) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         attempt = unsafe raw.attempt
@@ -951,7 +958,7 @@ extension UpdateFailure: @unsafe Packed {
         machineFault = unsafe raw.machine_fault != 0
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateFailure, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateFailure, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.attempt = attempt
         unsafe raw.booted = booted ? 1 : 0
@@ -1041,12 +1048,12 @@ extension UpdateRecord {
 }
 
 extension UpdateRecord: @unsafe Packed {
-    static var name: StaticString { "UpdateRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRecord>) {
+    package static var name: StaticString { "UpdateRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateRecord>) {
         unsafe martlet__update__update_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateRecord) {
+    package init(unpacking raw: Martlet__Update__UpdateRecord) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         confirmed = unsafe raw.confirmed != 0
@@ -1066,7 +1073,7 @@ extension UpdateRecord: @unsafe Packed {
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.confirmed = confirmed ? 1 : 0
         unsafe raw.staged = arena.copy(staged)
@@ -1144,12 +1151,12 @@ extension RolloutMachine {
 }
 
 extension RolloutMachine: @unsafe Packed {
-    static var name: StaticString { "RolloutMachine" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutMachine>) {
+    package static var name: StaticString { "RolloutMachine" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutMachine>) {
         unsafe martlet__update__rollout_machine__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__RolloutMachine) {
+    package init(unpacking raw: Martlet__Update__RolloutMachine) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         previous = unsafe String(unpacking: raw.previous)
@@ -1162,7 +1169,7 @@ extension RolloutMachine: @unsafe Packed {
         objection = unsafe String(unpacking: raw.objection)
     }
 
-    func pack(into raw: inout Martlet__Update__RolloutMachine, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__RolloutMachine, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.previous = arena.copy(previous)
         unsafe raw.stage = .init(rawValue: UInt32(bitPattern: stage.rawValue))
@@ -1200,18 +1207,18 @@ extension RolloutTrial {
 }
 
 extension RolloutTrial: @unsafe Packed {
-    static var name: StaticString { "RolloutTrial" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutTrial>) {
+    package static var name: StaticString { "RolloutTrial" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutTrial>) {
         unsafe martlet__update__rollout_trial__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__RolloutTrial) {
+    package init(unpacking raw: Martlet__Update__RolloutTrial) {
         self.init()
         unit = unsafe String(unpacking: raw.unit)
         machine = unsafe String(unpacking: raw.machine)
     }
 
-    func pack(into raw: inout Martlet__Update__RolloutTrial, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__RolloutTrial, _ arena: MessageArena) {
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.machine = arena.copy(machine)
     }
@@ -1242,18 +1249,18 @@ extension RolloutSuspect {
 }
 
 extension RolloutSuspect: @unsafe Packed {
-    static var name: StaticString { "RolloutSuspect" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutSuspect>) {
+    package static var name: StaticString { "RolloutSuspect" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutSuspect>) {
         unsafe martlet__update__rollout_suspect__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__RolloutSuspect) {
+    package init(unpacking raw: Martlet__Update__RolloutSuspect) {
         self.init()
         machine = unsafe String(unpacking: raw.machine)
         unit = unsafe String(unpacking: raw.unit)
     }
 
-    func pack(into raw: inout Martlet__Update__RolloutSuspect, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__RolloutSuspect, _ arena: MessageArena) {
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.unit = arena.copy(unit)
     }
@@ -1304,12 +1311,12 @@ extension ConfigChange {
 }
 
 extension ConfigChange: @unsafe Packed {
-    static var name: StaticString { "ConfigChange" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ConfigChange>) {
+    package static var name: StaticString { "ConfigChange" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ConfigChange>) {
         unsafe martlet__update__config_change__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__ConfigChange) {
+    package init(unpacking raw: Martlet__Update__ConfigChange) {
         self.init()
         rollback = unsafe raw.rollback != 0
         generation = unsafe raw.generation
@@ -1320,7 +1327,7 @@ extension ConfigChange: @unsafe Packed {
         role = unsafe String(unpacking: raw.role)
     }
 
-    func pack(into raw: inout Martlet__Update__ConfigChange, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__ConfigChange, _ arena: MessageArena) {
         unsafe raw.rollback = rollback ? 1 : 0
         unsafe raw.generation = generation
         unsafe raw.source = arena.copy(source)
@@ -1356,18 +1363,18 @@ extension RolloutLog {
 }
 
 extension RolloutLog: @unsafe Packed {
-    static var name: StaticString { "RolloutLog" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutLog>) {
+    package static var name: StaticString { "RolloutLog" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__RolloutLog>) {
         unsafe martlet__update__rollout_log__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__RolloutLog) {
+    package init(unpacking raw: Martlet__Update__RolloutLog) {
         self.init()
         id = unsafe raw.id
         lines = unsafe Array(unpacking: raw.lines, raw.n_lines)
     }
 
-    func pack(into raw: inout Martlet__Update__RolloutLog, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__RolloutLog, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.n_lines = lines.count
         unsafe raw.lines = arena.copy(lines)
@@ -1514,12 +1521,12 @@ extension ReleaseRollout {
 }
 
 extension ReleaseRollout: @unsafe Packed {
-    static var name: StaticString { "ReleaseRollout" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ReleaseRollout>) {
+    package static var name: StaticString { "ReleaseRollout" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ReleaseRollout>) {
         unsafe martlet__update__release_rollout__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__ReleaseRollout) {
+    package init(unpacking raw: Martlet__Update__ReleaseRollout) {
         self.init()
         attempt = unsafe raw.attempt
         version = unsafe String(unpacking: raw.version)
@@ -1555,7 +1562,7 @@ extension ReleaseRollout: @unsafe Packed {
         deadline = unsafe raw.deadline
     }
 
-    func pack(into raw: inout Martlet__Update__ReleaseRollout, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__ReleaseRollout, _ arena: MessageArena) {
         unsafe raw.attempt = attempt
         unsafe raw.version = arena.copy(version)
         unsafe raw.content = arena.copy(content)
@@ -1619,18 +1626,18 @@ extension UpdateEvent {
 }
 
 extension UpdateEvent: @unsafe Packed {
-    static var name: StaticString { "UpdateEvent" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateEvent>) {
+    package static var name: StaticString { "UpdateEvent" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateEvent>) {
         unsafe martlet__update__update_event__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateEvent) {
+    package init(unpacking raw: Martlet__Update__UpdateEvent) {
         self.init()
         time = unsafe raw.time
         text = unsafe String(unpacking: raw.text)
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateEvent, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateEvent, _ arena: MessageArena) {
         unsafe raw.time = time
         unsafe raw.text = arena.copy(text)
     }
@@ -1678,12 +1685,12 @@ extension PendingUpdate {
 }
 
 extension PendingUpdate: @unsafe Packed {
-    static var name: StaticString { "PendingUpdate" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__PendingUpdate>) {
+    package static var name: StaticString { "PendingUpdate" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__PendingUpdate>) {
         unsafe martlet__update__pending_update__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__PendingUpdate) {
+    package init(unpacking raw: Martlet__Update__PendingUpdate) {
         self.init()
         version = unsafe String(unpacking: raw.version)
         content = unsafe String(unpacking: raw.content)
@@ -1693,7 +1700,7 @@ extension PendingUpdate: @unsafe Packed {
         missedBoots = unsafe raw.missed_boots
     }
 
-    func pack(into raw: inout Martlet__Update__PendingUpdate, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__PendingUpdate, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.content = arena.copy(content)
         unsafe raw.origin = .init(rawValue: UInt32(bitPattern: origin.rawValue))
@@ -1766,12 +1773,12 @@ extension UpdateJournal {
 }
 
 extension UpdateJournal: @unsafe Packed {
-    static var name: StaticString { "UpdateJournal" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateJournal>) {
+    package static var name: StaticString { "UpdateJournal" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateJournal>) {
         unsafe martlet__update__update_journal__init(raw)
     }
 
-    init(unpacking raw: Martlet__Update__UpdateJournal) {
+    package init(unpacking raw: Martlet__Update__UpdateJournal) {
         self.init()
         pending = unsafe PendingUpdate?(unpacking: raw.pending)
         floor = unsafe String(unpacking: raw.floor)
@@ -1787,7 +1794,7 @@ extension UpdateJournal: @unsafe Packed {
         followsRollback = unsafe raw.follows_rollback != 0
     }
 
-    func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: MessageArena) {
         unsafe raw.pending = arena.copy(pending)
         unsafe raw.floor = arena.copy(floor)
         unsafe raw.n_rejected = rejected.count

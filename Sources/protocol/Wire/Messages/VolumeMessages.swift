@@ -1,7 +1,8 @@
 // Made by proto/generate from proto/volume.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
+package import StoreWire
 
 public enum VolumeOperationKind: RawRepresentable, Hashable, Sendable {
     case move
@@ -214,18 +215,18 @@ extension VolumeName {
 }
 
 extension VolumeName: @unsafe Packed {
-    static var name: StaticString { "VolumeName" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeName>) {
+    package static var name: StaticString { "VolumeName" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeName>) {
         unsafe martlet__volume__volume_name__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeName) {
+    package init(unpacking raw: Martlet__Volume__VolumeName) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         isStateDirectory = unsafe raw.is_state_directory != 0
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeName, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeName, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.is_state_directory = isStateDirectory ? 1 : 0
     }
@@ -257,19 +258,19 @@ extension VolumeSet {
 }
 
 extension VolumeSet: @unsafe Packed {
-    static var name: StaticString { "VolumeSet" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeSet>) {
+    package static var name: StaticString { "VolumeSet" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeSet>) {
         unsafe martlet__volume__volume_set__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeSet) {
+    package init(unpacking raw: Martlet__Volume__VolumeSet) {
         self.init()
         namespace = unsafe String(unpacking: raw.namespace_)
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
         units = unsafe Array(unpacking: raw.units, raw.n_units)
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeSet, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeSet, _ arena: MessageArena) {
         unsafe raw.namespace_ = arena.copy(namespace)
         unsafe raw.n_volumes = volumes.count
         unsafe raw.volumes = arena.copy(volumes)
@@ -316,12 +317,12 @@ extension VolumeProgress {
 }
 
 extension VolumeProgress: @unsafe Packed {
-    static var name: StaticString { "VolumeProgress" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeProgress>) {
+    package static var name: StaticString { "VolumeProgress" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeProgress>) {
         unsafe martlet__volume__volume_progress__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeProgress) {
+    package init(unpacking raw: Martlet__Volume__VolumeProgress) {
         self.init()
         totalBytes = unsafe raw.total_bytes
         doneBytes = unsafe raw.done_bytes
@@ -330,7 +331,7 @@ extension VolumeProgress: @unsafe Packed {
         pauseMs = unsafe raw.pause_ms
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeProgress, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeProgress, _ arena: MessageArena) {
         unsafe raw.total_bytes = totalBytes
         unsafe raw.done_bytes = doneBytes
         unsafe raw.network_bytes = networkBytes
@@ -431,12 +432,12 @@ extension VolumeOperation {
 }
 
 extension VolumeOperation: @unsafe Packed {
-    static var name: StaticString { "VolumeOperation" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeOperation>) {
+    package static var name: StaticString { "VolumeOperation" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeOperation>) {
         unsafe martlet__volume__volume_operation__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeOperation) {
+    package init(unpacking raw: Martlet__Volume__VolumeOperation) {
         self.init()
         id = unsafe raw.id
         kind = unsafe VolumeOperationKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
@@ -460,7 +461,7 @@ extension VolumeOperation: @unsafe Packed {
         targetID = unsafe String(unpacking: raw.target_id)
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeOperation, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeOperation, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
@@ -548,12 +549,12 @@ extension VolumeCopy {
 }
 
 extension VolumeCopy: @unsafe Packed {
-    static var name: StaticString { "VolumeCopy" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeCopy>) {
+    package static var name: StaticString { "VolumeCopy" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeCopy>) {
         unsafe martlet__volume__volume_copy__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeCopy) {
+    package init(unpacking raw: Martlet__Volume__VolumeCopy) {
         self.init()
         id = unsafe raw.id
         role = unsafe VolumeRole(rawValue: Int32(bitPattern: raw.role.rawValue))
@@ -570,7 +571,7 @@ extension VolumeCopy: @unsafe Packed {
         cluster = unsafe raw.cluster
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeCopy, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeCopy, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.role = .init(rawValue: UInt32(bitPattern: role.rawValue))
         unsafe raw.place = .init(rawValue: UInt32(bitPattern: place.rawValue))
@@ -625,12 +626,12 @@ extension VolumeBackup {
 }
 
 extension VolumeBackup: @unsafe Packed {
-    static var name: StaticString { "VolumeBackup" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeBackup>) {
+    package static var name: StaticString { "VolumeBackup" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeBackup>) {
         unsafe martlet__volume__volume_backup__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeBackup) {
+    package init(unpacking raw: Martlet__Volume__VolumeBackup) {
         self.init()
         data = unsafe VolumeSet?(unpacking: raw.data)
         time = unsafe raw.time
@@ -639,7 +640,7 @@ extension VolumeBackup: @unsafe Packed {
         attempted = unsafe raw.attempted
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeBackup, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeBackup, _ arena: MessageArena) {
         unsafe raw.data = arena.copy(data)
         unsafe raw.time = time
         unsafe raw.failure = arena.copy(failure)
@@ -671,18 +672,18 @@ extension VolumeImage {
 }
 
 extension VolumeImage: @unsafe Packed {
-    static var name: StaticString { "VolumeImage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeImage>) {
+    package static var name: StaticString { "VolumeImage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeImage>) {
         unsafe martlet__volume__volume_image__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeImage) {
+    package init(unpacking raw: Martlet__Volume__VolumeImage) {
         self.init()
         unit = unsafe String(unpacking: raw.unit)
         image = unsafe String(unpacking: raw.image)
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeImage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeImage, _ arena: MessageArena) {
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.image = arena.copy(image)
     }
@@ -776,12 +777,12 @@ extension VolumeTask {
 }
 
 extension VolumeTask: @unsafe Packed {
-    static var name: StaticString { "VolumeTask" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTask>) {
+    package static var name: StaticString { "VolumeTask" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTask>) {
         unsafe martlet__volume__volume_task__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeTask) {
+    package init(unpacking raw: Martlet__Volume__VolumeTask) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         action = unsafe VolumeAction(rawValue: Int32(bitPattern: raw.action.rawValue))
@@ -804,7 +805,7 @@ extension VolumeTask: @unsafe Packed {
         aside = unsafe raw.aside
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
         unsafe raw.data = arena.copy(data)
@@ -853,18 +854,18 @@ extension VolumeTasks {
 }
 
 extension VolumeTasks: @unsafe Packed {
-    static var name: StaticString { "VolumeTasks" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTasks>) {
+    package static var name: StaticString { "VolumeTasks" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTasks>) {
         unsafe martlet__volume__volume_tasks__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeTasks) {
+    package init(unpacking raw: Martlet__Volume__VolumeTasks) {
         self.init()
         tasks = unsafe Array(unpacking: raw.tasks, raw.n_tasks)
         cluster = unsafe raw.cluster
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeTasks, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeTasks, _ arena: MessageArena) {
         unsafe raw.n_tasks = tasks.count
         unsafe raw.tasks = arena.copy(tasks)
         unsafe raw.cluster = cluster
@@ -916,12 +917,12 @@ extension VolumeTaskReport {
 }
 
 extension VolumeTaskReport: @unsafe Packed {
-    static var name: StaticString { "VolumeTaskReport" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReport>) {
+    package static var name: StaticString { "VolumeTaskReport" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReport>) {
         unsafe martlet__volume__volume_task_report__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeTaskReport) {
+    package init(unpacking raw: Martlet__Volume__VolumeTaskReport) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         done = unsafe raw.done != 0
@@ -932,7 +933,7 @@ extension VolumeTaskReport: @unsafe Packed {
         recreated = unsafe raw.recreated != 0
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.done = done ? 1 : 0
         unsafe raw.failure = arena.copy(failure)
@@ -964,17 +965,17 @@ extension VolumeTaskReports {
 }
 
 extension VolumeTaskReports: @unsafe Packed {
-    static var name: StaticString { "VolumeTaskReports" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReports>) {
+    package static var name: StaticString { "VolumeTaskReports" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeTaskReports>) {
         unsafe martlet__volume__volume_task_reports__init(raw)
     }
 
-    init(unpacking raw: Martlet__Volume__VolumeTaskReports) {
+    package init(unpacking raw: Martlet__Volume__VolumeTaskReports) {
         self.init()
         reports = unsafe Array(unpacking: raw.reports, raw.n_reports)
     }
 
-    func pack(into raw: inout Martlet__Volume__VolumeTaskReports, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Volume__VolumeTaskReports, _ arena: MessageArena) {
         unsafe raw.n_reports = reports.count
         unsafe raw.reports = arena.copy(reports)
     }

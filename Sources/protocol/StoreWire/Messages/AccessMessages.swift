@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/access.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum PermissionMode: RawRepresentable, Hashable, Sendable {
     case read
@@ -131,12 +131,12 @@ extension Permission {
 }
 
 extension Permission: @unsafe Packed {
-    static var name: StaticString { "Permission" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__Permission>) {
+    package static var name: StaticString { "Permission" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__Permission>) {
         unsafe martlet__access__permission__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__Permission) {
+    package init(unpacking raw: Martlet__Access__Permission) {
         self.init()
         space = unsafe PermissionSpace(rawValue: Int32(bitPattern: raw.space.rawValue))
         mode = unsafe PermissionMode(rawValue: Int32(bitPattern: raw.mode.rawValue))
@@ -145,7 +145,7 @@ extension Permission: @unsafe Packed {
         right = unsafe ClusterRight(rawValue: Int32(bitPattern: raw.right.rawValue))
     }
 
-    func pack(into raw: inout Martlet__Access__Permission, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__Permission, _ arena: MessageArena) {
         unsafe raw.space = .init(rawValue: UInt32(bitPattern: space.rawValue))
         unsafe raw.mode = .init(rawValue: UInt32(bitPattern: mode.rawValue))
         unsafe raw.key = arena.copy(key)
@@ -180,18 +180,18 @@ extension AuthenticateRequest {
 }
 
 extension AuthenticateRequest: @unsafe Packed {
-    static var name: StaticString { "AuthenticateRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthenticateRequest>) {
+    package static var name: StaticString { "AuthenticateRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthenticateRequest>) {
         unsafe martlet__access__authenticate_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthenticateRequest) {
+    package init(unpacking raw: Martlet__Access__AuthenticateRequest) {
         self.init()
         user = unsafe String(unpacking: raw.user)
         password = unsafe String(unpacking: raw.password)
     }
 
-    func pack(into raw: inout Martlet__Access__AuthenticateRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AuthenticateRequest, _ arena: MessageArena) {
         unsafe raw.user = arena.copy(user)
         unsafe raw.password = arena.copy(password)
     }
@@ -220,18 +220,20 @@ extension AuthenticateResponse {
 }
 
 extension AuthenticateResponse: @unsafe Packed {
-    static var name: StaticString { "AuthenticateResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthenticateResponse>) {
+    package static var name: StaticString { "AuthenticateResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthenticateResponse>) {
         unsafe martlet__access__authenticate_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthenticateResponse) {
+    package init(unpacking raw: Martlet__Access__AuthenticateResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         user = unsafe String(unpacking: raw.user)
     }
 
-    func pack(into raw: inout Martlet__Access__AuthenticateResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Access__AuthenticateResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.user = arena.copy(user)
     }
@@ -255,16 +257,16 @@ extension AuthEnableRequest {
 }
 
 extension AuthEnableRequest: @unsafe Packed {
-    static var name: StaticString { "AuthEnableRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthEnableRequest>) {
+    package static var name: StaticString { "AuthEnableRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthEnableRequest>) {
         unsafe martlet__access__auth_enable_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthEnableRequest) {
+    package init(unpacking raw: Martlet__Access__AuthEnableRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__AuthEnableRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AuthEnableRequest, _ arena: MessageArena) {
     }
 }
 
@@ -284,16 +286,16 @@ extension AuthDisableRequest {
 }
 
 extension AuthDisableRequest: @unsafe Packed {
-    static var name: StaticString { "AuthDisableRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthDisableRequest>) {
+    package static var name: StaticString { "AuthDisableRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthDisableRequest>) {
         unsafe martlet__access__auth_disable_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthDisableRequest) {
+    package init(unpacking raw: Martlet__Access__AuthDisableRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__AuthDisableRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AuthDisableRequest, _ arena: MessageArena) {
     }
 }
 
@@ -313,16 +315,16 @@ extension AuthStatusRequest {
 }
 
 extension AuthStatusRequest: @unsafe Packed {
-    static var name: StaticString { "AuthStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthStatusRequest>) {
+    package static var name: StaticString { "AuthStatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthStatusRequest>) {
         unsafe martlet__access__auth_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthStatusRequest) {
+    package init(unpacking raw: Martlet__Access__AuthStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__AuthStatusRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AuthStatusRequest, _ arena: MessageArena) {
     }
 }
 
@@ -367,12 +369,12 @@ extension AuthStatusResponse {
 }
 
 extension AuthStatusResponse: @unsafe Packed {
-    static var name: StaticString { "AuthStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthStatusResponse>) {
+    package static var name: StaticString { "AuthStatusResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AuthStatusResponse>) {
         unsafe martlet__access__auth_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AuthStatusResponse) {
+    package init(unpacking raw: Martlet__Access__AuthStatusResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         enabled = unsafe raw.enabled != 0
@@ -382,7 +384,7 @@ extension AuthStatusResponse: @unsafe Packed {
         roles = unsafe raw.roles
     }
 
-    func pack(into raw: inout Martlet__Access__AuthStatusResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AuthStatusResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.enabled = enabled ? 1 : 0
         unsafe raw.access_revision = accessRevision
@@ -427,12 +429,12 @@ extension UserAddRequest {
 }
 
 extension UserAddRequest: @unsafe Packed {
-    static var name: StaticString { "UserAddRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserAddRequest>) {
+    package static var name: StaticString { "UserAddRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserAddRequest>) {
         unsafe martlet__access__user_add_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserAddRequest) {
+    package init(unpacking raw: Martlet__Access__UserAddRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         password = unsafe String(unpacking: raw.password)
@@ -440,7 +442,7 @@ extension UserAddRequest: @unsafe Packed {
         verifier = unsafe [UInt8](unpacking: raw.verifier)
     }
 
-    func pack(into raw: inout Martlet__Access__UserAddRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserAddRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.password = arena.copy(password)
         unsafe raw.no_password = noPassword ? 1 : 0
@@ -469,17 +471,17 @@ extension UserGetRequest {
 }
 
 extension UserGetRequest: @unsafe Packed {
-    static var name: StaticString { "UserGetRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserGetRequest>) {
+    package static var name: StaticString { "UserGetRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserGetRequest>) {
         unsafe martlet__access__user_get_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserGetRequest) {
+    package init(unpacking raw: Martlet__Access__UserGetRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Access__UserGetRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserGetRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -500,16 +502,16 @@ extension UserListRequest {
 }
 
 extension UserListRequest: @unsafe Packed {
-    static var name: StaticString { "UserListRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserListRequest>) {
+    package static var name: StaticString { "UserListRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserListRequest>) {
         unsafe martlet__access__user_list_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserListRequest) {
+    package init(unpacking raw: Martlet__Access__UserListRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__UserListRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserListRequest, _ arena: MessageArena) {
     }
 }
 
@@ -534,17 +536,17 @@ extension UserDeleteRequest {
 }
 
 extension UserDeleteRequest: @unsafe Packed {
-    static var name: StaticString { "UserDeleteRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserDeleteRequest>) {
+    package static var name: StaticString { "UserDeleteRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserDeleteRequest>) {
         unsafe martlet__access__user_delete_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserDeleteRequest) {
+    package init(unpacking raw: Martlet__Access__UserDeleteRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Access__UserDeleteRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserDeleteRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -579,12 +581,12 @@ extension UserPasswordRequest {
 }
 
 extension UserPasswordRequest: @unsafe Packed {
-    static var name: StaticString { "UserPasswordRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserPasswordRequest>) {
+    package static var name: StaticString { "UserPasswordRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserPasswordRequest>) {
         unsafe martlet__access__user_password_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserPasswordRequest) {
+    package init(unpacking raw: Martlet__Access__UserPasswordRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         password = unsafe String(unpacking: raw.password)
@@ -592,7 +594,7 @@ extension UserPasswordRequest: @unsafe Packed {
         verifier = unsafe [UInt8](unpacking: raw.verifier)
     }
 
-    func pack(into raw: inout Martlet__Access__UserPasswordRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserPasswordRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.password = arena.copy(password)
         unsafe raw.no_password = noPassword ? 1 : 0
@@ -625,18 +627,20 @@ extension UserGrantRoleRequest {
 }
 
 extension UserGrantRoleRequest: @unsafe Packed {
-    static var name: StaticString { "UserGrantRoleRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserGrantRoleRequest>) {
+    package static var name: StaticString { "UserGrantRoleRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserGrantRoleRequest>) {
         unsafe martlet__access__user_grant_role_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserGrantRoleRequest) {
+    package init(unpacking raw: Martlet__Access__UserGrantRoleRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         role = unsafe String(unpacking: raw.role)
     }
 
-    func pack(into raw: inout Martlet__Access__UserGrantRoleRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Access__UserGrantRoleRequest, _ arena: MessageArena
+    ) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.role = arena.copy(role)
     }
@@ -665,18 +669,20 @@ extension UserRevokeRoleRequest {
 }
 
 extension UserRevokeRoleRequest: @unsafe Packed {
-    static var name: StaticString { "UserRevokeRoleRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserRevokeRoleRequest>) {
+    package static var name: StaticString { "UserRevokeRoleRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserRevokeRoleRequest>) {
         unsafe martlet__access__user_revoke_role_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserRevokeRoleRequest) {
+    package init(unpacking raw: Martlet__Access__UserRevokeRoleRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         role = unsafe String(unpacking: raw.role)
     }
 
-    func pack(into raw: inout Martlet__Access__UserRevokeRoleRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Access__UserRevokeRoleRequest, _ arena: MessageArena
+    ) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.role = arena.copy(role)
     }
@@ -715,12 +721,12 @@ extension UserResponse {
 }
 
 extension UserResponse: @unsafe Packed {
-    static var name: StaticString { "UserResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserResponse>) {
+    package static var name: StaticString { "UserResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserResponse>) {
         unsafe martlet__access__user_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserResponse) {
+    package init(unpacking raw: Martlet__Access__UserResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         name = unsafe String(unpacking: raw.name)
@@ -728,7 +734,7 @@ extension UserResponse: @unsafe Packed {
         hasPassword = unsafe raw.has_password != 0
     }
 
-    func pack(into raw: inout Martlet__Access__UserResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.name = arena.copy(name)
         unsafe raw.n_roles = roles.count
@@ -761,18 +767,18 @@ extension UserListResponse {
 }
 
 extension UserListResponse: @unsafe Packed {
-    static var name: StaticString { "UserListResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserListResponse>) {
+    package static var name: StaticString { "UserListResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserListResponse>) {
         unsafe martlet__access__user_list_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserListResponse) {
+    package init(unpacking raw: Martlet__Access__UserListResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         names = unsafe Array(unpacking: raw.names, raw.n_names)
     }
 
-    func pack(into raw: inout Martlet__Access__UserListResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserListResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_names = names.count
         unsafe raw.names = arena.copy(names)
@@ -801,17 +807,17 @@ extension RoleAddRequest {
 }
 
 extension RoleAddRequest: @unsafe Packed {
-    static var name: StaticString { "RoleAddRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleAddRequest>) {
+    package static var name: StaticString { "RoleAddRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleAddRequest>) {
         unsafe martlet__access__role_add_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleAddRequest) {
+    package init(unpacking raw: Martlet__Access__RoleAddRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleAddRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleAddRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -837,17 +843,17 @@ extension RoleGetRequest {
 }
 
 extension RoleGetRequest: @unsafe Packed {
-    static var name: StaticString { "RoleGetRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleGetRequest>) {
+    package static var name: StaticString { "RoleGetRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleGetRequest>) {
         unsafe martlet__access__role_get_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleGetRequest) {
+    package init(unpacking raw: Martlet__Access__RoleGetRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleGetRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleGetRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -868,16 +874,16 @@ extension RoleListRequest {
 }
 
 extension RoleListRequest: @unsafe Packed {
-    static var name: StaticString { "RoleListRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleListRequest>) {
+    package static var name: StaticString { "RoleListRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleListRequest>) {
         unsafe martlet__access__role_list_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleListRequest) {
+    package init(unpacking raw: Martlet__Access__RoleListRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__RoleListRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleListRequest, _ arena: MessageArena) {
     }
 }
 
@@ -903,17 +909,17 @@ extension RoleDeleteRequest {
 }
 
 extension RoleDeleteRequest: @unsafe Packed {
-    static var name: StaticString { "RoleDeleteRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleDeleteRequest>) {
+    package static var name: StaticString { "RoleDeleteRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleDeleteRequest>) {
         unsafe martlet__access__role_delete_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleDeleteRequest) {
+    package init(unpacking raw: Martlet__Access__RoleDeleteRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleDeleteRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleDeleteRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -943,18 +949,18 @@ extension RoleGrantRequest {
 }
 
 extension RoleGrantRequest: @unsafe Packed {
-    static var name: StaticString { "RoleGrantRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleGrantRequest>) {
+    package static var name: StaticString { "RoleGrantRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleGrantRequest>) {
         unsafe martlet__access__role_grant_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleGrantRequest) {
+    package init(unpacking raw: Martlet__Access__RoleGrantRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         permission = unsafe Permission?(unpacking: raw.permission)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleGrantRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleGrantRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.permission = arena.copy(permission)
     }
@@ -984,18 +990,18 @@ extension RoleRevokeRequest {
 }
 
 extension RoleRevokeRequest: @unsafe Packed {
-    static var name: StaticString { "RoleRevokeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleRevokeRequest>) {
+    package static var name: StaticString { "RoleRevokeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleRevokeRequest>) {
         unsafe martlet__access__role_revoke_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleRevokeRequest) {
+    package init(unpacking raw: Martlet__Access__RoleRevokeRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         permission = unsafe Permission?(unpacking: raw.permission)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleRevokeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleRevokeRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.permission = arena.copy(permission)
     }
@@ -1027,19 +1033,19 @@ extension RoleResponse {
 }
 
 extension RoleResponse: @unsafe Packed {
-    static var name: StaticString { "RoleResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleResponse>) {
+    package static var name: StaticString { "RoleResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleResponse>) {
         unsafe martlet__access__role_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleResponse) {
+    package init(unpacking raw: Martlet__Access__RoleResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         name = unsafe String(unpacking: raw.name)
         permissions = unsafe Array(unpacking: raw.permissions, raw.n_permissions)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.name = arena.copy(name)
         unsafe raw.n_permissions = permissions.count
@@ -1071,18 +1077,18 @@ extension RoleListResponse {
 }
 
 extension RoleListResponse: @unsafe Packed {
-    static var name: StaticString { "RoleListResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleListResponse>) {
+    package static var name: StaticString { "RoleListResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleListResponse>) {
         unsafe martlet__access__role_list_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleListResponse) {
+    package init(unpacking raw: Martlet__Access__RoleListResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         names = unsafe Array(unpacking: raw.names, raw.n_names)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleListResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleListResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_names = names.count
         unsafe raw.names = arena.copy(names)
@@ -1135,12 +1141,12 @@ extension Quota {
 }
 
 extension Quota: @unsafe Packed {
-    static var name: StaticString { "Quota" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__Quota>) {
+    package static var name: StaticString { "Quota" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__Quota>) {
         unsafe martlet__access__quota__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__Quota) {
+    package init(unpacking raw: Martlet__Access__Quota) {
         self.init()
         user = unsafe String(unpacking: raw.user)
         prefix = unsafe [UInt8](unpacking: raw.prefix)
@@ -1150,7 +1156,7 @@ extension Quota: @unsafe Packed {
         usedKeys = unsafe raw.used_keys
     }
 
-    func pack(into raw: inout Martlet__Access__Quota, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__Quota, _ arena: MessageArena) {
         unsafe raw.user = arena.copy(user)
         unsafe raw.prefix = arena.copy(prefix)
         unsafe raw.bytes = bytes
@@ -1183,17 +1189,17 @@ extension QuotaSetRequest {
 }
 
 extension QuotaSetRequest: @unsafe Packed {
-    static var name: StaticString { "QuotaSetRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaSetRequest>) {
+    package static var name: StaticString { "QuotaSetRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaSetRequest>) {
         unsafe martlet__access__quota_set_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__QuotaSetRequest) {
+    package init(unpacking raw: Martlet__Access__QuotaSetRequest) {
         self.init()
         quota = unsafe Quota?(unpacking: raw.quota)
     }
 
-    func pack(into raw: inout Martlet__Access__QuotaSetRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__QuotaSetRequest, _ arena: MessageArena) {
         unsafe raw.quota = arena.copy(quota)
     }
 }
@@ -1214,16 +1220,16 @@ extension QuotaListRequest {
 }
 
 extension QuotaListRequest: @unsafe Packed {
-    static var name: StaticString { "QuotaListRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaListRequest>) {
+    package static var name: StaticString { "QuotaListRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaListRequest>) {
         unsafe martlet__access__quota_list_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__QuotaListRequest) {
+    package init(unpacking raw: Martlet__Access__QuotaListRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Access__QuotaListRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__QuotaListRequest, _ arena: MessageArena) {
     }
 }
 
@@ -1251,18 +1257,18 @@ extension QuotaListResponse {
 }
 
 extension QuotaListResponse: @unsafe Packed {
-    static var name: StaticString { "QuotaListResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaListResponse>) {
+    package static var name: StaticString { "QuotaListResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__QuotaListResponse>) {
         unsafe martlet__access__quota_list_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__QuotaListResponse) {
+    package init(unpacking raw: Martlet__Access__QuotaListResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         quotas = unsafe Array(unpacking: raw.quotas, raw.n_quotas)
     }
 
-    func pack(into raw: inout Martlet__Access__QuotaListResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__QuotaListResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_quotas = quotas.count
         unsafe raw.quotas = arena.copy(quotas)
@@ -1296,19 +1302,19 @@ extension UserRecord {
 }
 
 extension UserRecord: @unsafe Packed {
-    static var name: StaticString { "UserRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserRecord>) {
+    package static var name: StaticString { "UserRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__UserRecord>) {
         unsafe martlet__access__user_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__UserRecord) {
+    package init(unpacking raw: Martlet__Access__UserRecord) {
         self.init()
         roles = unsafe Array(unpacking: raw.roles, raw.n_roles)
         verifier = unsafe [UInt8](unpacking: raw.verifier)
         credentials = unsafe raw.credentials
     }
 
-    func pack(into raw: inout Martlet__Access__UserRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__UserRecord, _ arena: MessageArena) {
         unsafe raw.n_roles = roles.count
         unsafe raw.roles = arena.copy(roles)
         unsafe raw.verifier = arena.copy(verifier)
@@ -1337,17 +1343,17 @@ extension RoleRecord {
 }
 
 extension RoleRecord: @unsafe Packed {
-    static var name: StaticString { "RoleRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleRecord>) {
+    package static var name: StaticString { "RoleRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__RoleRecord>) {
         unsafe martlet__access__role_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__RoleRecord) {
+    package init(unpacking raw: Martlet__Access__RoleRecord) {
         self.init()
         permissions = unsafe Array(unpacking: raw.permissions, raw.n_permissions)
     }
 
-    func pack(into raw: inout Martlet__Access__RoleRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__RoleRecord, _ arena: MessageArena) {
         unsafe raw.n_permissions = permissions.count
         unsafe raw.permissions = arena.copy(permissions)
     }
@@ -1381,12 +1387,12 @@ extension AccessRecord {
 }
 
 extension AccessRecord: @unsafe Packed {
-    static var name: StaticString { "AccessRecord" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AccessRecord>) {
+    package static var name: StaticString { "AccessRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Access__AccessRecord>) {
         unsafe martlet__access__access_record__init(raw)
     }
 
-    init(unpacking raw: Martlet__Access__AccessRecord) {
+    package init(unpacking raw: Martlet__Access__AccessRecord) {
         self.init()
         enabled = unsafe raw.enabled != 0
         revision = unsafe raw.revision
@@ -1394,7 +1400,7 @@ extension AccessRecord: @unsafe Packed {
         roles = unsafe raw.roles
     }
 
-    func pack(into raw: inout Martlet__Access__AccessRecord, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Access__AccessRecord, _ arena: MessageArena) {
         unsafe raw.enabled = enabled ? 1 : 0
         unsafe raw.revision = revision
         unsafe raw.users = users

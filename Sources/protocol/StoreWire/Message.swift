@@ -1,5 +1,5 @@
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 /// A message of `proto/`, as a Swift value.
 package protocol WireMessage: Equatable, Sendable {
@@ -21,7 +21,7 @@ extension WireMessage {
 
 /// A message with its protobuf-c twin. What is generated beside each struct fills in the two copies
 /// between them; everything else is here.
-@unsafe protocol Packed {
+@unsafe package protocol Packed {
     associatedtype Raw
     static var name: StaticString { get }
     /// protobuf-c's own initialiser of the twin.
@@ -31,20 +31,20 @@ extension WireMessage {
     /// The same; false when protobuf-c is to do it.
     func write(quickly bytes: inout [UInt8]) -> Bool
     init(unpacking raw: Raw)
-    func pack(into raw: inout Raw, _ arena: Arena)
+    func pack(into raw: inout Raw, _ arena: MessageArena)
 }
 
 extension Packed {
-    static func fresh(in arena: Arena) -> UnsafeMutablePointer<Raw> {
+    static func fresh(in arena: MessageArena) -> UnsafeMutablePointer<Raw> {
         let raw = unsafe arena.array(of: Raw.self, 1)
         unsafe start(raw)
         return unsafe raw
     }
 
-    static func read(quickly body: Bytes) -> Self? { nil }
-    func write(quickly bytes: inout [UInt8]) -> Bool { false }
+    package static func read(quickly body: Bytes) -> Self? { nil }
+    package func write(quickly bytes: inout [UInt8]) -> Bool { false }
 
-    static func unpacked(_ body: Bytes) throws(MessageFault) -> Self {
+    package static func unpacked(_ body: Bytes) throws(MessageFault) -> Self {
         if let message = unsafe read(quickly: body) { return message }
         return try unsafe built(body)
     }
@@ -53,7 +53,7 @@ extension Packed {
     /// and protobuf-c does nearly all of their work.
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     static func built(_ body: Bytes) throws(MessageFault) -> Self {
-        try unsafe Arena.with(limit: Limits.maximumMessageMemory) {
+        try unsafe MessageArena.with(limit: Limits.maximumMessageMemory) {
             (arena) throws(MessageFault) -> Self in
             let descriptor = unsafe UnsafeMutableRawPointer(fresh(in: arena))
                 .assumingMemoryBound(to: ProtobufCMessage.self).pointee.descriptor!
@@ -70,13 +70,13 @@ extension Packed {
         }
     }
 
-    func packed(into bytes: inout [UInt8]) {
+    package func packed(into bytes: inout [UInt8]) {
         if unsafe !write(quickly: &bytes) { unsafe pack(into: &bytes) }
     }
 
     @inline(never) @_semantics("optimize.sil.specialize.generic.never")
     func pack(into bytes: inout [UInt8]) {
-        unsafe Arena.with(limit: .max) { arena in
+        unsafe MessageArena.with(limit: .max) { arena in
             let raw = unsafe Self.fresh(in: arena)
             unsafe pack(into: &raw.pointee, arena)
             let message = unsafe UnsafeRawPointer(raw)
@@ -96,13 +96,13 @@ extension Packed {
 
 extension Packed {
     /// protobuf-c leaves no element of an array and no chosen field empty.
-    init(unpacking raw: UnsafeMutablePointer<Raw>?) {
+    package init(unpacking raw: UnsafeMutablePointer<Raw>?) {
         unsafe self.init(unpacking: raw!.pointee)
     }
 }
 
 extension Optional where Wrapped: Packed {
-    init(unpacking raw: UnsafeMutablePointer<Wrapped.Raw>?) {
+    package init(unpacking raw: UnsafeMutablePointer<Wrapped.Raw>?) {
         guard let raw = unsafe raw else {
             self = nil
             return
@@ -112,20 +112,20 @@ extension Optional where Wrapped: Packed {
 }
 
 extension [UInt8] {
-    init(unpacking raw: ProtobufCBinaryData) {
+    package init(unpacking raw: ProtobufCBinaryData) {
         self = unsafe [UInt8](UnsafeBufferPointer(start: raw.data, count: raw.len))
     }
 }
 
 extension String {
     /// The inspection has proved it to be UTF-8 without a zero byte.
-    init(unpacking raw: UnsafeMutablePointer<CChar>?) {
+    package init(unpacking raw: UnsafeMutablePointer<CChar>?) {
         self = unsafe raw.map { unsafe String(cString: $0) } ?? ""
     }
 }
 
 extension Array where Element: Packed {
-    init(
+    package init(
         unpacking raw: UnsafeMutablePointer<UnsafeMutablePointer<Element.Raw>?>?, _ count: Int
     ) {
         self = unsafe (0..<count).map { unsafe Element(unpacking: raw![$0]) }
@@ -133,32 +133,32 @@ extension Array where Element: Packed {
 }
 
 extension [String] {
-    init(unpacking raw: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?, _ count: Int) {
+    package init(unpacking raw: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?, _ count: Int) {
         self = (0..<count).map { unsafe String(unpacking: raw![$0]) }
     }
 }
 
 extension [[UInt8]] {
-    init(unpacking raw: UnsafeMutablePointer<ProtobufCBinaryData>?, _ count: Int) {
+    package init(unpacking raw: UnsafeMutablePointer<ProtobufCBinaryData>?, _ count: Int) {
         self = (0..<count).map { unsafe [UInt8](unpacking: raw![$0]) }
     }
 }
 
 extension [Int64] {
-    init(unpacking raw: UnsafeMutablePointer<Int64>?, _ count: Int) {
+    package init(unpacking raw: UnsafeMutablePointer<Int64>?, _ count: Int) {
         self = unsafe [Int64](UnsafeBufferPointer(start: raw, count: count))
     }
 }
 
 // What generated code copies into C with.
 
-extension Arena {
-    func copy(_ bytes: [UInt8]) -> ProtobufCBinaryData {
+extension MessageArena {
+    package func copy(_ bytes: [UInt8]) -> ProtobufCBinaryData {
         unsafe ProtobufCBinaryData(len: bytes.count, data: copy(numbers: bytes))
     }
 
     /// A C string ends at its first zero byte, so U+0000 becomes U+FFFD on its way out.
-    func copy(_ text: String) -> UnsafeMutablePointer<CChar>? {
+    package func copy(_ text: String) -> UnsafeMutablePointer<CChar>? {
         var bytes = text.utf8.map { CChar(bitPattern: $0) }
         if bytes.contains(0) {
             let replacement = "\u{FFFD}".utf8.map { CChar(bitPattern: $0) }
@@ -167,28 +167,28 @@ extension Arena {
         return unsafe copy(numbers: bytes + [0])
     }
 
-    func copy<Value: Packed>(_ value: Value?) -> UnsafeMutablePointer<Value.Raw>? {
+    package func copy<Value: Packed>(_ value: Value?) -> UnsafeMutablePointer<Value.Raw>? {
         guard let value else { return nil }
         let raw = unsafe Value.fresh(in: self)
         unsafe value.pack(into: &raw.pointee, self)
         return unsafe raw
     }
 
-    func copy<Value: Packed>(
+    package func copy<Value: Packed>(
         _ values: [Value]
     ) -> UnsafeMutablePointer<UnsafeMutablePointer<Value.Raw>?>? {
         unsafe copy(values) { unsafe copy($0) }
     }
 
-    func copy(_ texts: [String]) -> UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>? {
+    package func copy(_ texts: [String]) -> UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>? {
         unsafe copy(texts) { unsafe copy($0) }
     }
 
-    func copy(_ values: [[UInt8]]) -> UnsafeMutablePointer<ProtobufCBinaryData>? {
+    package func copy(_ values: [[UInt8]]) -> UnsafeMutablePointer<ProtobufCBinaryData>? {
         unsafe copy(values) { unsafe copy($0) }
     }
 
-    func copy(_ numbers: [Int64]) -> UnsafeMutablePointer<Int64>? {
+    package func copy(_ numbers: [Int64]) -> UnsafeMutablePointer<Int64>? {
         unsafe copy(numbers: numbers)
     }
 

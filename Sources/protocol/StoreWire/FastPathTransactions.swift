@@ -7,7 +7,7 @@ extension TxnRequest {
     /// Longer ones take protobuf-c's way, which bounds their memory.
     private static let longest = 1_024
 
-    static func read(quickly body: Bytes) -> TxnRequest? {
+    package static func read(quickly body: Bytes) -> TxnRequest? {
         var request = TxnRequest()
         var reader = FieldReader(0..<body.count)
         var count = 0
@@ -128,7 +128,7 @@ extension RangeView {
 
 extension TxnResponse {
     /// False when something else is in it, and nothing was written.
-    func write(quickly bytes: inout [UInt8]) -> Bool {
+    package func write(quickly bytes: inout [UInt8]) -> Bool {
         var size = EncodedSize.header(1, header) + EncodedSize.number(2, succeeded ? UInt64(1) : 0)
         for response in responses {
             guard let (field, inner) = response.measured else { return false }

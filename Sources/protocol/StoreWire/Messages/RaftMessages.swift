@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/raft.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum EntryKind: RawRepresentable, Hashable, Sendable {
     /// the first entry of a leader's term (section 3.6.2)
@@ -125,12 +125,12 @@ extension PeerMessage {
 }
 
 extension PeerMessage: @unsafe Packed {
-    static var name: StaticString { "PeerMessage" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__PeerMessage>) {
+    package static var name: StaticString { "PeerMessage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__PeerMessage>) {
         unsafe martlet__raft__peer_message__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__PeerMessage) {
+    package init(unpacking raw: Martlet__Raft__PeerMessage) {
         self.init()
         from = unsafe raw.from
         to = unsafe raw.to
@@ -176,7 +176,7 @@ extension PeerMessage: @unsafe Packed {
         }
     }
 
-    func pack(into raw: inout Martlet__Raft__PeerMessage, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__PeerMessage, _ arena: MessageArena) {
         unsafe raw.from = from
         unsafe raw.to = to
         unsafe raw.term = term
@@ -264,18 +264,18 @@ extension Announcement {
 }
 
 extension Announcement: @unsafe Packed {
-    static var name: StaticString { "Announcement" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Announcement>) {
+    package static var name: StaticString { "Announcement" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Announcement>) {
         unsafe martlet__raft__announcement__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__Announcement) {
+    package init(unpacking raw: Martlet__Raft__Announcement) {
         self.init()
         peerAddress = unsafe String(unpacking: raw.peer_address)
         clientAddresses = unsafe Array(unpacking: raw.client_addresses, raw.n_client_addresses)
     }
 
-    func pack(into raw: inout Martlet__Raft__Announcement, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__Announcement, _ arena: MessageArena) {
         unsafe raw.peer_address = arena.copy(peerAddress)
         unsafe raw.n_client_addresses = clientAddresses.count
         unsafe raw.client_addresses = arena.copy(clientAddresses)
@@ -322,12 +322,12 @@ extension SecretsKeyExchange {
 }
 
 extension SecretsKeyExchange: @unsafe Packed {
-    static var name: StaticString { "SecretsKeyExchange" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SecretsKeyExchange>) {
+    package static var name: StaticString { "SecretsKeyExchange" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SecretsKeyExchange>) {
         unsafe martlet__raft__secrets_key_exchange__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__SecretsKeyExchange) {
+    package init(unpacking raw: Martlet__Raft__SecretsKeyExchange) {
         self.init()
         held = unsafe Array(unpacking: raw.held, raw.n_held)
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
@@ -335,7 +335,7 @@ extension SecretsKeyExchange: @unsafe Packed {
         members = unsafe Array(unpacking: raw.members, raw.n_members)
     }
 
-    func pack(into raw: inout Martlet__Raft__SecretsKeyExchange, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__SecretsKeyExchange, _ arena: MessageArena) {
         unsafe raw.n_held = held.count
         unsafe raw.held = arena.copy(held)
         unsafe raw.n_keys = keys.count
@@ -404,12 +404,12 @@ extension EntryMessage {
 }
 
 extension EntryMessage: @unsafe Packed {
-    static var name: StaticString { "Entry" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Entry>) {
+    package static var name: StaticString { "Entry" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Entry>) {
         unsafe martlet__raft__entry__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__Entry) {
+    package init(unpacking raw: Martlet__Raft__Entry) {
         self.init()
         term = unsafe raw.term
         index = unsafe raw.index
@@ -417,7 +417,7 @@ extension EntryMessage: @unsafe Packed {
         payload = unsafe [UInt8](unpacking: raw.payload)
     }
 
-    func pack(into raw: inout Martlet__Raft__Entry, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__Entry, _ arena: MessageArena) {
         unsafe raw.term = term
         unsafe raw.index = index
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
@@ -465,12 +465,12 @@ extension VoteRequest {
 }
 
 extension VoteRequest: @unsafe Packed {
-    static var name: StaticString { "VoteRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__VoteRequest>) {
+    package static var name: StaticString { "VoteRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__VoteRequest>) {
         unsafe martlet__raft__vote_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__VoteRequest) {
+    package init(unpacking raw: Martlet__Raft__VoteRequest) {
         self.init()
         lastIndex = unsafe raw.last_index
         lastTerm = unsafe raw.last_term
@@ -479,7 +479,7 @@ extension VoteRequest: @unsafe Packed {
         countsRecovering = unsafe raw.counts_recovering != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__VoteRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__VoteRequest, _ arena: MessageArena) {
         unsafe raw.last_index = lastIndex
         unsafe raw.last_term = lastTerm
         unsafe raw.pre_vote = preVote ? 1 : 0
@@ -527,12 +527,12 @@ extension VoteResponse {
 }
 
 extension VoteResponse: @unsafe Packed {
-    static var name: StaticString { "VoteResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__VoteResponse>) {
+    package static var name: StaticString { "VoteResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__VoteResponse>) {
         unsafe martlet__raft__vote_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__VoteResponse) {
+    package init(unpacking raw: Martlet__Raft__VoteResponse) {
         self.init()
         granted = unsafe raw.granted != 0
         preVote = unsafe raw.pre_vote != 0
@@ -540,7 +540,7 @@ extension VoteResponse: @unsafe Packed {
         lostTail = unsafe raw.lost_tail != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__VoteResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__VoteResponse, _ arena: MessageArena) {
         unsafe raw.granted = granted ? 1 : 0
         unsafe raw.pre_vote = preVote ? 1 : 0
         unsafe raw.recovering = recovering ? 1 : 0
@@ -590,12 +590,12 @@ extension AppendRequest {
 }
 
 extension AppendRequest: @unsafe Packed {
-    static var name: StaticString { "AppendRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__AppendRequest>) {
+    package static var name: StaticString { "AppendRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__AppendRequest>) {
         unsafe martlet__raft__append_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__AppendRequest) {
+    package init(unpacking raw: Martlet__Raft__AppendRequest) {
         self.init()
         previousIndex = unsafe raw.previous_index
         previousTerm = unsafe raw.previous_term
@@ -605,7 +605,7 @@ extension AppendRequest: @unsafe Packed {
         unhurried = unsafe raw.unhurried != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__AppendRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__AppendRequest, _ arena: MessageArena) {
         unsafe raw.previous_index = previousIndex
         unsafe raw.previous_term = previousTerm
         unsafe raw.commit = commit
@@ -662,12 +662,12 @@ extension AppendResponse {
 }
 
 extension AppendResponse: @unsafe Packed {
-    static var name: StaticString { "AppendResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__AppendResponse>) {
+    package static var name: StaticString { "AppendResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__AppendResponse>) {
         unsafe martlet__raft__append_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__AppendResponse) {
+    package init(unpacking raw: Martlet__Raft__AppendResponse) {
         self.init()
         matched = unsafe raw.matched != 0
         index = unsafe raw.index
@@ -677,7 +677,7 @@ extension AppendResponse: @unsafe Packed {
         alone = unsafe raw.alone != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__AppendResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__AppendResponse, _ arena: MessageArena) {
         unsafe raw.matched = matched ? 1 : 0
         unsafe raw.index = index
         unsafe raw.hint_index = hintIndex
@@ -712,18 +712,18 @@ extension Heartbeat {
 }
 
 extension Heartbeat: @unsafe Packed {
-    static var name: StaticString { "Heartbeat" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Heartbeat>) {
+    package static var name: StaticString { "Heartbeat" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Heartbeat>) {
         unsafe martlet__raft__heartbeat__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__Heartbeat) {
+    package init(unpacking raw: Martlet__Raft__Heartbeat) {
         self.init()
         commit = unsafe raw.commit
         readRound = unsafe raw.read_round
     }
 
-    func pack(into raw: inout Martlet__Raft__Heartbeat, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__Heartbeat, _ arena: MessageArena) {
         unsafe raw.commit = commit
         unsafe raw.read_round = readRound
     }
@@ -750,17 +750,17 @@ extension HeartbeatResponse {
 }
 
 extension HeartbeatResponse: @unsafe Packed {
-    static var name: StaticString { "HeartbeatResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__HeartbeatResponse>) {
+    package static var name: StaticString { "HeartbeatResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__HeartbeatResponse>) {
         unsafe martlet__raft__heartbeat_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__HeartbeatResponse) {
+    package init(unpacking raw: Martlet__Raft__HeartbeatResponse) {
         self.init()
         readRound = unsafe raw.read_round
     }
 
-    func pack(into raw: inout Martlet__Raft__HeartbeatResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__HeartbeatResponse, _ arena: MessageArena) {
         unsafe raw.read_round = readRound
     }
 }
@@ -782,16 +782,16 @@ extension TimeoutNow {
 }
 
 extension TimeoutNow: @unsafe Packed {
-    static var name: StaticString { "TimeoutNow" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__TimeoutNow>) {
+    package static var name: StaticString { "TimeoutNow" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__TimeoutNow>) {
         unsafe martlet__raft__timeout_now__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__TimeoutNow) {
+    package init(unpacking raw: Martlet__Raft__TimeoutNow) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Raft__TimeoutNow, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__TimeoutNow, _ arena: MessageArena) {
     }
 }
 
@@ -822,18 +822,18 @@ extension ReadIndexRequest {
 }
 
 extension ReadIndexRequest: @unsafe Packed {
-    static var name: StaticString { "ReadIndexRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ReadIndexRequest>) {
+    package static var name: StaticString { "ReadIndexRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ReadIndexRequest>) {
         unsafe martlet__raft__read_index_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__ReadIndexRequest) {
+    package init(unpacking raw: Martlet__Raft__ReadIndexRequest) {
         self.init()
         id = unsafe raw.id
         life = unsafe raw.life
     }
 
-    func pack(into raw: inout Martlet__Raft__ReadIndexRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__ReadIndexRequest, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.life = life
     }
@@ -865,19 +865,19 @@ extension ReadIndexResponse {
 }
 
 extension ReadIndexResponse: @unsafe Packed {
-    static var name: StaticString { "ReadIndexResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ReadIndexResponse>) {
+    package static var name: StaticString { "ReadIndexResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ReadIndexResponse>) {
         unsafe martlet__raft__read_index_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__ReadIndexResponse) {
+    package init(unpacking raw: Martlet__Raft__ReadIndexResponse) {
         self.init()
         id = unsafe raw.id
         index = unsafe raw.index
         refused = unsafe raw.refused != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__ReadIndexResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__ReadIndexResponse, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.index = index
         unsafe raw.refused = refused ? 1 : 0
@@ -944,12 +944,12 @@ extension SnapshotChunk {
 }
 
 extension SnapshotChunk: @unsafe Packed {
-    static var name: StaticString { "SnapshotChunk" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SnapshotChunk>) {
+    package static var name: StaticString { "SnapshotChunk" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SnapshotChunk>) {
         unsafe martlet__raft__snapshot_chunk__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__SnapshotChunk) {
+    package init(unpacking raw: Martlet__Raft__SnapshotChunk) {
         self.init()
         lastIndex = unsafe raw.last_index
         lastTerm = unsafe raw.last_term
@@ -963,7 +963,7 @@ extension SnapshotChunk: @unsafe Packed {
         resumable = unsafe raw.resumable != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__SnapshotChunk, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__SnapshotChunk, _ arena: MessageArena) {
         unsafe raw.last_index = lastIndex
         unsafe raw.last_term = lastTerm
         unsafe raw.membership = arena.copy(membership)
@@ -1025,12 +1025,12 @@ extension SnapshotChunkResponse {
 }
 
 extension SnapshotChunkResponse: @unsafe Packed {
-    static var name: StaticString { "SnapshotChunkResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SnapshotChunkResponse>) {
+    package static var name: StaticString { "SnapshotChunkResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__SnapshotChunkResponse>) {
         unsafe martlet__raft__snapshot_chunk_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__SnapshotChunkResponse) {
+    package init(unpacking raw: Martlet__Raft__SnapshotChunkResponse) {
         self.init()
         transfer = unsafe raw.transfer
         nextSequence = unsafe raw.next_sequence
@@ -1041,7 +1041,7 @@ extension SnapshotChunkResponse: @unsafe Packed {
         noSpace = unsafe raw.no_space != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__SnapshotChunkResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__SnapshotChunkResponse, _ arena: MessageArena) {
         unsafe raw.transfer = transfer
         unsafe raw.next_sequence = nextSequence
         unsafe raw.installed = installed ? 1 : 0
@@ -1074,17 +1074,17 @@ extension ForwardRequest {
 }
 
 extension ForwardRequest: @unsafe Packed {
-    static var name: StaticString { "ForwardRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ForwardRequest>) {
+    package static var name: StaticString { "ForwardRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ForwardRequest>) {
         unsafe martlet__raft__forward_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__ForwardRequest) {
+    package init(unpacking raw: Martlet__Raft__ForwardRequest) {
         self.init()
         payload = unsafe [UInt8](unpacking: raw.payload)
     }
 
-    func pack(into raw: inout Martlet__Raft__ForwardRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__ForwardRequest, _ arena: MessageArena) {
         unsafe raw.payload = arena.copy(payload)
     }
 }
@@ -1116,19 +1116,19 @@ extension ForwardRefusal {
 }
 
 extension ForwardRefusal: @unsafe Packed {
-    static var name: StaticString { "ForwardRefusal" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ForwardRefusal>) {
+    package static var name: StaticString { "ForwardRefusal" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__ForwardRefusal>) {
         unsafe martlet__raft__forward_refusal__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__ForwardRefusal) {
+    package init(unpacking raw: Martlet__Raft__ForwardRefusal) {
         self.init()
         origin = unsafe raw.origin
         first = unsafe raw.first
         count = unsafe raw.count
     }
 
-    func pack(into raw: inout Martlet__Raft__ForwardRefusal, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__ForwardRefusal, _ arena: MessageArena) {
         unsafe raw.origin = origin
         unsafe raw.first = first
         unsafe raw.count = count
@@ -1163,19 +1163,19 @@ extension DigestReport {
 }
 
 extension DigestReport: @unsafe Packed {
-    static var name: StaticString { "DigestReport" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__DigestReport>) {
+    package static var name: StaticString { "DigestReport" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__DigestReport>) {
         unsafe martlet__raft__digest_report__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__DigestReport) {
+    package init(unpacking raw: Martlet__Raft__DigestReport) {
         self.init()
         index = unsafe raw.index
         digest = unsafe raw.digest
         unknown = unsafe raw.unknown != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__DigestReport, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__DigestReport, _ arena: MessageArena) {
         unsafe raw.index = index
         unsafe raw.digest = digest
         unsafe raw.unknown = unknown ? 1 : 0
@@ -1204,17 +1204,17 @@ extension DigestQuery {
 }
 
 extension DigestQuery: @unsafe Packed {
-    static var name: StaticString { "DigestQuery" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__DigestQuery>) {
+    package static var name: StaticString { "DigestQuery" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__DigestQuery>) {
         unsafe martlet__raft__digest_query__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__DigestQuery) {
+    package init(unpacking raw: Martlet__Raft__DigestQuery) {
         self.init()
         index = unsafe raw.index
     }
 
-    func pack(into raw: inout Martlet__Raft__DigestQuery, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__DigestQuery, _ arena: MessageArena) {
         unsafe raw.index = index
     }
 }
@@ -1242,17 +1242,17 @@ extension RepairRequest {
 }
 
 extension RepairRequest: @unsafe Packed {
-    static var name: StaticString { "RepairRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__RepairRequest>) {
+    package static var name: StaticString { "RepairRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__RepairRequest>) {
         unsafe martlet__raft__repair_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__RepairRequest) {
+    package init(unpacking raw: Martlet__Raft__RepairRequest) {
         self.init()
         applied = unsafe raw.applied
     }
 
-    func pack(into raw: inout Martlet__Raft__RepairRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__RepairRequest, _ arena: MessageArena) {
         unsafe raw.applied = applied
     }
 }
@@ -1303,12 +1303,12 @@ extension MemberMessage {
 }
 
 extension MemberMessage: @unsafe Packed {
-    static var name: StaticString { "Member" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Member>) {
+    package static var name: StaticString { "Member" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Member>) {
         unsafe martlet__raft__member__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__Member) {
+    package init(unpacking raw: Martlet__Raft__Member) {
         self.init()
         id = unsafe raw.id
         seat = unsafe Seat(rawValue: Int32(bitPattern: raw.seat.rawValue))
@@ -1319,7 +1319,7 @@ extension MemberMessage: @unsafe Packed {
         standing = unsafe raw.standing != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__Member, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__Member, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.seat = .init(rawValue: UInt32(bitPattern: seat.rawValue))
         unsafe raw.outgoing = outgoing ? 1 : 0
@@ -1358,19 +1358,19 @@ extension MembershipMessage {
 }
 
 extension MembershipMessage: @unsafe Packed {
-    static var name: StaticString { "Membership" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Membership>) {
+    package static var name: StaticString { "Membership" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Raft__Membership>) {
         unsafe martlet__raft__membership__init(raw)
     }
 
-    init(unpacking raw: Martlet__Raft__Membership) {
+    package init(unpacking raw: Martlet__Raft__Membership) {
         self.init()
         clusterID = unsafe raw.cluster_id
         members = unsafe Array(unpacking: raw.members, raw.n_members)
         joint = unsafe raw.joint != 0
     }
 
-    func pack(into raw: inout Martlet__Raft__Membership, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Raft__Membership, _ arena: MessageArena) {
         unsafe raw.cluster_id = clusterID
         unsafe raw.n_members = members.count
         unsafe raw.members = arena.copy(members)

@@ -7,7 +7,7 @@ private let alignment = 16
 ///
 /// It starts in a buffer on the stack and spills to the heap. `free` does nothing: whatever
 /// protobuf-c builds while it reads one message lives exactly as long as the call of `with`.
-@unsafe struct Arena {
+@unsafe package struct MessageArena {
     @unsafe private struct State {
         var next: UnsafeMutableRawPointer
         var left: Int
@@ -19,7 +19,7 @@ private let alignment = 16
 
     /// Runs `body` with an arena that refuses to hand out more than `limit` bytes.
     static func with<Result, Failure: Swift.Error>(
-        limit: Int, _ body: (Arena) throws(Failure) -> Result
+        limit: Int, _ body: (MessageArena) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         try unsafe withUnsafeTemporaryAllocation(
             byteCount: Limits.arenaStack, alignment: alignment
@@ -29,7 +29,7 @@ private let alignment = 16
                 next: start, left: buffer.count, spilled: nil, allowance: limit)
             defer { unsafe release(state.spilled) }
             return try unsafe withUnsafeMutablePointer(to: &state) {
-                (state) throws(Failure) -> Result in try unsafe body(Arena(state: state))
+                (state) throws(Failure) -> Result in try unsafe body(MessageArena(state: state))
             }
         }
     }
@@ -76,7 +76,7 @@ private let alignment = 16
     var allocator: ProtobufCAllocator {
         unsafe ProtobufCAllocator(
             alloc: { data, size in
-                unsafe Arena(state: data!.assumingMemoryBound(to: State.self)).allocate(size)
+                unsafe MessageArena(state: data!.assumingMemoryBound(to: State.self)).allocate(size)
             },
             free: { _, _ in },
             allocator_data: UnsafeMutableRawPointer(state))

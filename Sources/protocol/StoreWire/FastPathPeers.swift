@@ -1,10 +1,10 @@
-internal import Base
+package import Base
 
 // What members tell each other all the time goes around protobuf-c, which would copy every entry once more.
 // What is odd in a message, and every other one, is left to it.
 
 extension PeerMessage {
-    static func read(quickly body: Bytes) -> PeerMessage? {
+    package static func read(quickly body: Bytes) -> PeerMessage? {
         var message = PeerMessage()
         var reader = FieldReader(0..<body.count)
         do {
@@ -29,7 +29,7 @@ extension PeerMessage {
     }
 
     /// False when it is none of those, and nothing was written.
-    func write(quickly bytes: inout [UInt8]) -> Bool {
+    package func write(quickly bytes: inout [UInt8]) -> Bool {
         guard let (field, inner) = body?.measured else { return false }
         let size =
             EncodedSize.fixed64(1, from) + EncodedSize.fixed64(2, to) + EncodedSize.number(3, term)

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/tree.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum TreeAction: RawRepresentable, Hashable, Sendable {
     case get
@@ -132,12 +132,12 @@ extension TreeRequest {
 }
 
 extension TreeRequest: @unsafe Packed {
-    static var name: StaticString { "TreeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeRequest>) {
+    package static var name: StaticString { "TreeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeRequest>) {
         unsafe martlet__tree__tree_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeRequest) {
+    package init(unpacking raw: Martlet__Tree__TreeRequest) {
         self.init()
         action = unsafe TreeAction(rawValue: Int32(bitPattern: raw.action.rawValue))
         path = unsafe [UInt8](unpacking: raw.path)
@@ -154,7 +154,7 @@ extension TreeRequest: @unsafe Packed {
         chunked = unsafe raw.chunked != 0
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeRequest, _ arena: MessageArena) {
         unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
         unsafe raw.path = arena.copy(path)
         unsafe raw.value = arena.copy(value)
@@ -223,12 +223,12 @@ extension TreeNode {
 }
 
 extension TreeNode: @unsafe Packed {
-    static var name: StaticString { "TreeNode" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeNode>) {
+    package static var name: StaticString { "TreeNode" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeNode>) {
         unsafe martlet__tree__tree_node__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeNode) {
+    package init(unpacking raw: Martlet__Tree__TreeNode) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         value = unsafe [UInt8](unpacking: raw.value)
@@ -241,7 +241,7 @@ extension TreeNode: @unsafe Packed {
         createdIndex = unsafe raw.created_index
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeNode, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeNode, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.value = arena.copy(value)
         unsafe raw.has_value = hasValue ? 1 : 0
@@ -283,12 +283,12 @@ extension TreeFailure {
 }
 
 extension TreeFailure: @unsafe Packed {
-    static var name: StaticString { "TreeFailure" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeFailure>) {
+    package static var name: StaticString { "TreeFailure" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeFailure>) {
         unsafe martlet__tree__tree_failure__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeFailure) {
+    package init(unpacking raw: Martlet__Tree__TreeFailure) {
         self.init()
         code = unsafe raw.code
         message = unsafe String(unpacking: raw.message)
@@ -296,7 +296,7 @@ extension TreeFailure: @unsafe Packed {
         index = unsafe raw.index
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeFailure, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeFailure, _ arena: MessageArena) {
         unsafe raw.code = code
         unsafe raw.message = arena.copy(message)
         unsafe raw.cause = arena.copy(cause)
@@ -367,12 +367,12 @@ extension TreeResponse {
 }
 
 extension TreeResponse: @unsafe Packed {
-    static var name: StaticString { "TreeResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeResponse>) {
+    package static var name: StaticString { "TreeResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeResponse>) {
         unsafe martlet__tree__tree_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeResponse) {
+    package init(unpacking raw: Martlet__Tree__TreeResponse) {
         self.init()
         clusterID = unsafe raw.cluster_id
         memberID = unsafe raw.member_id
@@ -388,7 +388,7 @@ extension TreeResponse: @unsafe Packed {
         leaderless = unsafe raw.leaderless != 0
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeResponse, _ arena: MessageArena) {
         unsafe raw.cluster_id = clusterID
         unsafe raw.member_id = memberID
         unsafe raw.raft_term = raftTerm
@@ -445,12 +445,12 @@ extension TreeWatchRequest {
 }
 
 extension TreeWatchRequest: @unsafe Packed {
-    static var name: StaticString { "TreeWatchRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeWatchRequest>) {
+    package static var name: StaticString { "TreeWatchRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeWatchRequest>) {
         unsafe martlet__tree__tree_watch_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeWatchRequest) {
+    package init(unpacking raw: Martlet__Tree__TreeWatchRequest) {
         self.init()
         path = unsafe [UInt8](unpacking: raw.path)
         recursive = unsafe raw.recursive != 0
@@ -458,7 +458,7 @@ extension TreeWatchRequest: @unsafe Packed {
         once = unsafe raw.once != 0
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeWatchRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeWatchRequest, _ arena: MessageArena) {
         unsafe raw.path = arena.copy(path)
         unsafe raw.recursive = recursive ? 1 : 0
         unsafe raw.wait_index = waitIndex
@@ -482,16 +482,16 @@ extension TreeStatisticsRequest {
 }
 
 extension TreeStatisticsRequest: @unsafe Packed {
-    static var name: StaticString { "TreeStatisticsRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeStatisticsRequest>) {
+    package static var name: StaticString { "TreeStatisticsRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeStatisticsRequest>) {
         unsafe martlet__tree__tree_statistics_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeStatisticsRequest) {
+    package init(unpacking raw: Martlet__Tree__TreeStatisticsRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeStatisticsRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Tree__TreeStatisticsRequest, _ arena: MessageArena) {
     }
 }
 
@@ -568,12 +568,12 @@ extension TreeStatisticsResponse {
 }
 
 extension TreeStatisticsResponse: @unsafe Packed {
-    static var name: StaticString { "TreeStatisticsResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeStatisticsResponse>) {
+    package static var name: StaticString { "TreeStatisticsResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Tree__TreeStatisticsResponse>) {
         unsafe martlet__tree__tree_statistics_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Tree__TreeStatisticsResponse) {
+    package init(unpacking raw: Martlet__Tree__TreeStatisticsResponse) {
         self.init()
         index = unsafe raw.index
         getsSuccess = unsafe raw.gets_success
@@ -594,7 +594,9 @@ extension TreeStatisticsResponse: @unsafe Packed {
         watchers = unsafe raw.watchers
     }
 
-    func pack(into raw: inout Martlet__Tree__TreeStatisticsResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Tree__TreeStatisticsResponse, _ arena: MessageArena
+    ) {
         unsafe raw.index = index
         unsafe raw.gets_success = getsSuccess
         unsafe raw.gets_fail = getsFail

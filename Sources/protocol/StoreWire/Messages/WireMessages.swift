@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/wire.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum FrameType: UInt8, CaseIterable, Hashable, Sendable {
     /// body: Hello
@@ -691,12 +691,12 @@ extension Hello {
 }
 
 extension Hello: @unsafe Packed {
-    static var name: StaticString { "Hello" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Hello>) {
+    package static var name: StaticString { "Hello" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Hello>) {
         unsafe martlet__wire__hello__init(raw)
     }
 
-    init(unpacking raw: Martlet__Wire__Hello) {
+    package init(unpacking raw: Martlet__Wire__Hello) {
         self.init()
         requiredFeatures = unsafe raw.required_features
         optionalFeatures = unsafe raw.optional_features
@@ -710,7 +710,7 @@ extension Hello: @unsafe Packed {
         incarnation = unsafe raw.incarnation
     }
 
-    func pack(into raw: inout Martlet__Wire__Hello, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Wire__Hello, _ arena: MessageArena) {
         unsafe raw.required_features = requiredFeatures
         unsafe raw.optional_features = optionalFeatures
         unsafe raw.maximum_frame = maximumFrame
@@ -746,17 +746,17 @@ extension Credit {
 }
 
 extension Credit: @unsafe Packed {
-    static var name: StaticString { "Credit" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Credit>) {
+    package static var name: StaticString { "Credit" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Credit>) {
         unsafe martlet__wire__credit__init(raw)
     }
 
-    init(unpacking raw: Martlet__Wire__Credit) {
+    package init(unpacking raw: Martlet__Wire__Credit) {
         self.init()
         bytes = unsafe raw.bytes
     }
 
-    func pack(into raw: inout Martlet__Wire__Credit, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Wire__Credit, _ arena: MessageArena) {
         unsafe raw.bytes = bytes
     }
 }
@@ -791,19 +791,19 @@ extension Goaway {
 }
 
 extension Goaway: @unsafe Packed {
-    static var name: StaticString { "Goaway" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Goaway>) {
+    package static var name: StaticString { "Goaway" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Goaway>) {
         unsafe martlet__wire__goaway__init(raw)
     }
 
-    init(unpacking raw: Martlet__Wire__Goaway) {
+    package init(unpacking raw: Martlet__Wire__Goaway) {
         self.init()
         code = unsafe ErrorCode(rawValue: Int32(bitPattern: raw.code.rawValue))
         message = unsafe String(unpacking: raw.message)
         lastStream = unsafe raw.last_stream
     }
 
-    func pack(into raw: inout Martlet__Wire__Goaway, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Wire__Goaway, _ arena: MessageArena) {
         unsafe raw.code = .init(rawValue: UInt32(bitPattern: code.rawValue))
         unsafe raw.message = arena.copy(message)
         unsafe raw.last_stream = lastStream
@@ -853,12 +853,12 @@ extension WireError {
 }
 
 extension WireError: @unsafe Packed {
-    static var name: StaticString { "Error" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Error>) {
+    package static var name: StaticString { "Error" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Wire__Error>) {
         unsafe martlet__wire__error__init(raw)
     }
 
-    init(unpacking raw: Martlet__Wire__Error) {
+    package init(unpacking raw: Martlet__Wire__Error) {
         self.init()
         code = unsafe ErrorCode(rawValue: Int32(bitPattern: raw.code.rawValue))
         message = unsafe String(unpacking: raw.message)
@@ -868,7 +868,7 @@ extension WireError: @unsafe Packed {
         revision = unsafe raw.revision
     }
 
-    func pack(into raw: inout Martlet__Wire__Error, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Wire__Error, _ arena: MessageArena) {
         unsafe raw.code = .init(rawValue: UInt32(bitPattern: code.rawValue))
         unsafe raw.message = arena.copy(message)
         unsafe raw.leader_id = leaderID

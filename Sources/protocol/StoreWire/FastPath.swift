@@ -119,7 +119,7 @@ package struct RangeView: Equatable, Sendable {
 
 extension LeaseKeepAliveRequest {
     /// Whatever is odd: nil.
-    static func read(quickly body: Bytes) -> LeaseKeepAliveRequest? {
+    package static func read(quickly body: Bytes) -> LeaseKeepAliveRequest? {
         var request = LeaseKeepAliveRequest()
         var reader = FieldReader(0..<body.count)
         do {
@@ -137,7 +137,7 @@ extension LeaseKeepAliveRequest {
 
 extension TreeResponse {
     /// Answers about one node, as nearly all are. Listings, failures and whatever is odd: nil.
-    static func read(quickly body: Bytes) -> TreeResponse? {
+    package static func read(quickly body: Bytes) -> TreeResponse? {
         var response = TreeResponse()
         var reader = FieldReader(0..<body.count)
         do {

@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/store.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum SortOrder: RawRepresentable, Hashable, Sendable {
     case unsorted
@@ -206,12 +206,12 @@ extension ResponseHeader {
 }
 
 extension ResponseHeader: @unsafe Packed {
-    static var name: StaticString { "ResponseHeader" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__ResponseHeader>) {
+    package static var name: StaticString { "ResponseHeader" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__ResponseHeader>) {
         unsafe martlet__store__response_header__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__ResponseHeader) {
+    package init(unpacking raw: Martlet__Store__ResponseHeader) {
         self.init()
         clusterID = unsafe raw.cluster_id
         memberID = unsafe raw.member_id
@@ -219,7 +219,7 @@ extension ResponseHeader: @unsafe Packed {
         raftTerm = unsafe raw.raft_term
     }
 
-    func pack(into raw: inout Martlet__Store__ResponseHeader, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__ResponseHeader, _ arena: MessageArena) {
         unsafe raw.cluster_id = clusterID
         unsafe raw.member_id = memberID
         unsafe raw.revision = revision
@@ -267,12 +267,12 @@ extension KeyValue {
 }
 
 extension KeyValue: @unsafe Packed {
-    static var name: StaticString { "KeyValue" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__KeyValue>) {
+    package static var name: StaticString { "KeyValue" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__KeyValue>) {
         unsafe martlet__store__key_value__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__KeyValue) {
+    package init(unpacking raw: Martlet__Store__KeyValue) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         createRevision = unsafe raw.create_revision
@@ -282,7 +282,7 @@ extension KeyValue: @unsafe Packed {
         lease = unsafe raw.lease
     }
 
-    func pack(into raw: inout Martlet__Store__KeyValue, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__KeyValue, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.create_revision = createRevision
         unsafe raw.mod_revision = modRevision
@@ -335,12 +335,12 @@ extension PutRequest {
 }
 
 extension PutRequest: @unsafe Packed {
-    static var name: StaticString { "PutRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__PutRequest>) {
+    package static var name: StaticString { "PutRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__PutRequest>) {
         unsafe martlet__store__put_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__PutRequest) {
+    package init(unpacking raw: Martlet__Store__PutRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         value = unsafe [UInt8](unpacking: raw.value)
@@ -350,7 +350,7 @@ extension PutRequest: @unsafe Packed {
         ignoreLease = unsafe raw.ignore_lease != 0
     }
 
-    func pack(into raw: inout Martlet__Store__PutRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__PutRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.value = arena.copy(value)
         unsafe raw.lease = lease
@@ -384,18 +384,18 @@ extension PutResponse {
 }
 
 extension PutResponse: @unsafe Packed {
-    static var name: StaticString { "PutResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__PutResponse>) {
+    package static var name: StaticString { "PutResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__PutResponse>) {
         unsafe martlet__store__put_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__PutResponse) {
+    package init(unpacking raw: Martlet__Store__PutResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         previous = unsafe KeyValue?(unpacking: raw.previous)
     }
 
-    func pack(into raw: inout Martlet__Store__PutResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__PutResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.previous = arena.copy(previous)
     }
@@ -486,12 +486,12 @@ extension RangeRequest {
 }
 
 extension RangeRequest: @unsafe Packed {
-    static var name: StaticString { "RangeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__RangeRequest>) {
+    package static var name: StaticString { "RangeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__RangeRequest>) {
         unsafe martlet__store__range_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__RangeRequest) {
+    package init(unpacking raw: Martlet__Store__RangeRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         rangeEnd = unsafe [UInt8](unpacking: raw.range_end)
@@ -510,7 +510,7 @@ extension RangeRequest: @unsafe Packed {
         limitBytes = unsafe raw.limit_bytes
     }
 
-    func pack(into raw: inout Martlet__Store__RangeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__RangeRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.range_end = arena.copy(rangeEnd)
         unsafe raw.limit = limit
@@ -561,12 +561,12 @@ extension RangeResponse {
 }
 
 extension RangeResponse: @unsafe Packed {
-    static var name: StaticString { "RangeResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__RangeResponse>) {
+    package static var name: StaticString { "RangeResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__RangeResponse>) {
         unsafe martlet__store__range_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__RangeResponse) {
+    package init(unpacking raw: Martlet__Store__RangeResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         kvs = unsafe Array(unpacking: raw.kvs, raw.n_kvs)
@@ -574,7 +574,7 @@ extension RangeResponse: @unsafe Packed {
         count = unsafe raw.count
     }
 
-    func pack(into raw: inout Martlet__Store__RangeResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__RangeResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_kvs = kvs.count
         unsafe raw.kvs = arena.copy(kvs)
@@ -609,19 +609,19 @@ extension DeleteRangeRequest {
 }
 
 extension DeleteRangeRequest: @unsafe Packed {
-    static var name: StaticString { "DeleteRangeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__DeleteRangeRequest>) {
+    package static var name: StaticString { "DeleteRangeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__DeleteRangeRequest>) {
         unsafe martlet__store__delete_range_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__DeleteRangeRequest) {
+    package init(unpacking raw: Martlet__Store__DeleteRangeRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         rangeEnd = unsafe [UInt8](unpacking: raw.range_end)
         previous = unsafe raw.previous != 0
     }
 
-    func pack(into raw: inout Martlet__Store__DeleteRangeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__DeleteRangeRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.range_end = arena.copy(rangeEnd)
         unsafe raw.previous = previous ? 1 : 0
@@ -654,19 +654,19 @@ extension DeleteRangeResponse {
 }
 
 extension DeleteRangeResponse: @unsafe Packed {
-    static var name: StaticString { "DeleteRangeResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__DeleteRangeResponse>) {
+    package static var name: StaticString { "DeleteRangeResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__DeleteRangeResponse>) {
         unsafe martlet__store__delete_range_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__DeleteRangeResponse) {
+    package init(unpacking raw: Martlet__Store__DeleteRangeResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         deleted = unsafe raw.deleted
         previous = unsafe Array(unpacking: raw.previous, raw.n_previous)
     }
 
-    func pack(into raw: inout Martlet__Store__DeleteRangeResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__DeleteRangeResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.deleted = deleted
         unsafe raw.n_previous = previous.count
@@ -717,12 +717,12 @@ extension Compare {
 }
 
 extension Compare: @unsafe Packed {
-    static var name: StaticString { "Compare" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Compare>) {
+    package static var name: StaticString { "Compare" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Compare>) {
         unsafe martlet__store__compare__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__Compare) {
+    package init(unpacking raw: Martlet__Store__Compare) {
         self.init()
         result = unsafe CompareResult(rawValue: Int32(bitPattern: raw.result.rawValue))
         target = unsafe CompareTarget(rawValue: Int32(bitPattern: raw.target.rawValue))
@@ -732,7 +732,7 @@ extension Compare: @unsafe Packed {
         value = unsafe [UInt8](unpacking: raw.value)
     }
 
-    func pack(into raw: inout Martlet__Store__Compare, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__Compare, _ arena: MessageArena) {
         unsafe raw.result = .init(rawValue: UInt32(bitPattern: result.rawValue))
         unsafe raw.target = .init(rawValue: UInt32(bitPattern: target.rawValue))
         unsafe raw.key = arena.copy(key)
@@ -770,12 +770,12 @@ extension Operation {
 }
 
 extension Operation: @unsafe Packed {
-    static var name: StaticString { "Operation" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Operation>) {
+    package static var name: StaticString { "Operation" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Operation>) {
         unsafe martlet__store__operation__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__Operation) {
+    package init(unpacking raw: Martlet__Store__Operation) {
         self.init()
         switch unsafe raw.operation_case.rawValue {
         case 1:
@@ -790,7 +790,7 @@ extension Operation: @unsafe Packed {
         }
     }
 
-    func pack(into raw: inout Martlet__Store__Operation, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__Operation, _ arena: MessageArena) {
         switch operation {
         case nil: break
         case .range(let value):
@@ -837,12 +837,12 @@ extension OperationResponse {
 }
 
 extension OperationResponse: @unsafe Packed {
-    static var name: StaticString { "OperationResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__OperationResponse>) {
+    package static var name: StaticString { "OperationResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__OperationResponse>) {
         unsafe martlet__store__operation_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__OperationResponse) {
+    package init(unpacking raw: Martlet__Store__OperationResponse) {
         self.init()
         switch unsafe raw.response_case.rawValue {
         case 1:
@@ -857,7 +857,7 @@ extension OperationResponse: @unsafe Packed {
         }
     }
 
-    func pack(into raw: inout Martlet__Store__OperationResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__OperationResponse, _ arena: MessageArena) {
         switch response {
         case nil: break
         case .range(let value):
@@ -905,19 +905,19 @@ extension TxnRequest {
 }
 
 extension TxnRequest: @unsafe Packed {
-    static var name: StaticString { "TxnRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__TxnRequest>) {
+    package static var name: StaticString { "TxnRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__TxnRequest>) {
         unsafe martlet__store__txn_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__TxnRequest) {
+    package init(unpacking raw: Martlet__Store__TxnRequest) {
         self.init()
         compare = unsafe Array(unpacking: raw.compare, raw.n_compare)
         success = unsafe Array(unpacking: raw.success, raw.n_success)
         failure = unsafe Array(unpacking: raw.failure, raw.n_failure)
     }
 
-    func pack(into raw: inout Martlet__Store__TxnRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__TxnRequest, _ arena: MessageArena) {
         unsafe raw.n_compare = compare.count
         unsafe raw.compare = arena.copy(compare)
         unsafe raw.n_success = success.count
@@ -956,19 +956,19 @@ extension TxnResponse {
 }
 
 extension TxnResponse: @unsafe Packed {
-    static var name: StaticString { "TxnResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__TxnResponse>) {
+    package static var name: StaticString { "TxnResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__TxnResponse>) {
         unsafe martlet__store__txn_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__TxnResponse) {
+    package init(unpacking raw: Martlet__Store__TxnResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         succeeded = unsafe raw.succeeded != 0
         responses = unsafe Array(unpacking: raw.responses, raw.n_responses)
     }
 
-    func pack(into raw: inout Martlet__Store__TxnResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__TxnResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.succeeded = succeeded ? 1 : 0
         unsafe raw.n_responses = responses.count
@@ -1000,17 +1000,17 @@ extension CompactRequest {
 }
 
 extension CompactRequest: @unsafe Packed {
-    static var name: StaticString { "CompactRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__CompactRequest>) {
+    package static var name: StaticString { "CompactRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__CompactRequest>) {
         unsafe martlet__store__compact_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__CompactRequest) {
+    package init(unpacking raw: Martlet__Store__CompactRequest) {
         self.init()
         revision = unsafe raw.revision
     }
 
-    func pack(into raw: inout Martlet__Store__CompactRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__CompactRequest, _ arena: MessageArena) {
         unsafe raw.revision = revision
     }
 }
@@ -1036,17 +1036,17 @@ extension CompactResponse {
 }
 
 extension CompactResponse: @unsafe Packed {
-    static var name: StaticString { "CompactResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__CompactResponse>) {
+    package static var name: StaticString { "CompactResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__CompactResponse>) {
         unsafe martlet__store__compact_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__CompactResponse) {
+    package init(unpacking raw: Martlet__Store__CompactResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Store__CompactResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__CompactResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -1117,12 +1117,12 @@ extension WatchRequest {
 }
 
 extension WatchRequest: @unsafe Packed {
-    static var name: StaticString { "WatchRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchRequest>) {
+    package static var name: StaticString { "WatchRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchRequest>) {
         unsafe martlet__store__watch_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__WatchRequest) {
+    package init(unpacking raw: Martlet__Store__WatchRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         rangeEnd = unsafe [UInt8](unpacking: raw.range_end)
@@ -1136,7 +1136,7 @@ extension WatchRequest: @unsafe Packed {
         progressIntervalMs = unsafe raw.progress_interval_ms
     }
 
-    func pack(into raw: inout Martlet__Store__WatchRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__WatchRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.range_end = arena.copy(rangeEnd)
         unsafe raw.start_revision = startRevision
@@ -1174,17 +1174,17 @@ extension WatchProgressRequest {
 }
 
 extension WatchProgressRequest: @unsafe Packed {
-    static var name: StaticString { "WatchProgressRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchProgressRequest>) {
+    package static var name: StaticString { "WatchProgressRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchProgressRequest>) {
         unsafe martlet__store__watch_progress_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__WatchProgressRequest) {
+    package init(unpacking raw: Martlet__Store__WatchProgressRequest) {
         self.init()
         stream = unsafe raw.stream
     }
 
-    func pack(into raw: inout Martlet__Store__WatchProgressRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__WatchProgressRequest, _ arena: MessageArena) {
         unsafe raw.stream = stream
     }
 }
@@ -1213,18 +1213,20 @@ extension WatchProgressResponse {
 }
 
 extension WatchProgressResponse: @unsafe Packed {
-    static var name: StaticString { "WatchProgressResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchProgressResponse>) {
+    package static var name: StaticString { "WatchProgressResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchProgressResponse>) {
         unsafe martlet__store__watch_progress_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__WatchProgressResponse) {
+    package init(unpacking raw: Martlet__Store__WatchProgressResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         watches = unsafe raw.watches
     }
 
-    func pack(into raw: inout Martlet__Store__WatchProgressResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__WatchProgressResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.watches = watches
     }
@@ -1259,19 +1261,19 @@ extension Event {
 }
 
 extension Event: @unsafe Packed {
-    static var name: StaticString { "Event" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Event>) {
+    package static var name: StaticString { "Event" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Event>) {
         unsafe martlet__store__event__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__Event) {
+    package init(unpacking raw: Martlet__Store__Event) {
         self.init()
         type = unsafe EventType(rawValue: Int32(bitPattern: raw.type.rawValue))
         kv = unsafe KeyValue?(unpacking: raw.kv)
         previous = unsafe KeyValue?(unpacking: raw.previous)
     }
 
-    func pack(into raw: inout Martlet__Store__Event, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__Event, _ arena: MessageArena) {
         unsafe raw.type = .init(rawValue: UInt32(bitPattern: type.rawValue))
         unsafe raw.kv = arena.copy(kv)
         unsafe raw.previous = arena.copy(previous)
@@ -1316,12 +1318,12 @@ extension WatchResponse {
 }
 
 extension WatchResponse: @unsafe Packed {
-    static var name: StaticString { "WatchResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchResponse>) {
+    package static var name: StaticString { "WatchResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__WatchResponse>) {
         unsafe martlet__store__watch_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__WatchResponse) {
+    package init(unpacking raw: Martlet__Store__WatchResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         created = unsafe raw.created != 0
@@ -1329,7 +1331,7 @@ extension WatchResponse: @unsafe Packed {
         fragment = unsafe raw.fragment != 0
     }
 
-    func pack(into raw: inout Martlet__Store__WatchResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__WatchResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.created = created ? 1 : 0
         unsafe raw.n_events = events.count
@@ -1367,18 +1369,18 @@ extension LeaseGrantRequest {
 }
 
 extension LeaseGrantRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseGrantRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseGrantRequest>) {
+    package static var name: StaticString { "LeaseGrantRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseGrantRequest>) {
         unsafe martlet__store__lease_grant_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseGrantRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseGrantRequest) {
         self.init()
         ttl = unsafe raw.ttl
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseGrantRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseGrantRequest, _ arena: MessageArena) {
         unsafe raw.ttl = ttl
         unsafe raw.id = id
     }
@@ -1409,19 +1411,19 @@ extension LeaseGrantResponse {
 }
 
 extension LeaseGrantResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseGrantResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseGrantResponse>) {
+    package static var name: StaticString { "LeaseGrantResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseGrantResponse>) {
         unsafe martlet__store__lease_grant_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseGrantResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseGrantResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         id = unsafe raw.id
         ttl = unsafe raw.ttl
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseGrantResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseGrantResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.id = id
         unsafe raw.ttl = ttl
@@ -1450,17 +1452,17 @@ extension LeaseRevokeRequest {
 }
 
 extension LeaseRevokeRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseRevokeRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseRevokeRequest>) {
+    package static var name: StaticString { "LeaseRevokeRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseRevokeRequest>) {
         unsafe martlet__store__lease_revoke_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseRevokeRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseRevokeRequest) {
         self.init()
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseRevokeRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseRevokeRequest, _ arena: MessageArena) {
         unsafe raw.id = id
     }
 }
@@ -1486,17 +1488,17 @@ extension LeaseRevokeResponse {
 }
 
 extension LeaseRevokeResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseRevokeResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseRevokeResponse>) {
+    package static var name: StaticString { "LeaseRevokeResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseRevokeResponse>) {
         unsafe martlet__store__lease_revoke_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseRevokeResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseRevokeResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseRevokeResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseRevokeResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -1528,18 +1530,20 @@ extension LeaseKeepAliveRequest {
 }
 
 extension LeaseKeepAliveRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseKeepAliveRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveRequest>) {
+    package static var name: StaticString { "LeaseKeepAliveRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveRequest>) {
         unsafe martlet__store__lease_keep_alive_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseKeepAliveRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseKeepAliveRequest) {
         self.init()
         id = unsafe raw.id
         patienceMs = unsafe raw.patience_ms
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseKeepAliveRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseKeepAliveRequest, _ arena: MessageArena
+    ) {
         unsafe raw.id = id
         unsafe raw.patience_ms = patienceMs
     }
@@ -1571,19 +1575,21 @@ extension LeaseKeepAliveResponse {
 }
 
 extension LeaseKeepAliveResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseKeepAliveResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveResponse>) {
+    package static var name: StaticString { "LeaseKeepAliveResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveResponse>) {
         unsafe martlet__store__lease_keep_alive_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseKeepAliveResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseKeepAliveResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         id = unsafe raw.id
         ttl = unsafe raw.ttl
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseKeepAliveResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseKeepAliveResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.id = id
         unsafe raw.ttl = ttl
@@ -1613,17 +1619,21 @@ extension LeaseKeepAliveManyRequest {
 }
 
 extension LeaseKeepAliveManyRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseKeepAliveManyRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveManyRequest>) {
+    package static var name: StaticString { "LeaseKeepAliveManyRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveManyRequest>
+    ) {
         unsafe martlet__store__lease_keep_alive_many_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseKeepAliveManyRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseKeepAliveManyRequest) {
         self.init()
         ids = unsafe Array(unpacking: raw.ids, raw.n_ids)
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseKeepAliveManyRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseKeepAliveManyRequest, _ arena: MessageArena
+    ) {
         unsafe raw.n_ids = ids.count
         unsafe raw.ids = arena.copy(ids)
     }
@@ -1653,18 +1663,22 @@ extension LeaseKeepAliveManyResponse {
 }
 
 extension LeaseKeepAliveManyResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseKeepAliveManyResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveManyResponse>) {
+    package static var name: StaticString { "LeaseKeepAliveManyResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Store__LeaseKeepAliveManyResponse>
+    ) {
         unsafe martlet__store__lease_keep_alive_many_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseKeepAliveManyResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseKeepAliveManyResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         ttls = unsafe Array(unpacking: raw.ttls, raw.n_ttls)
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseKeepAliveManyResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseKeepAliveManyResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_ttls = ttls.count
         unsafe raw.ttls = arena.copy(ttls)
@@ -1696,18 +1710,20 @@ extension LeaseTimeToLiveRequest {
 }
 
 extension LeaseTimeToLiveRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseTimeToLiveRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseTimeToLiveRequest>) {
+    package static var name: StaticString { "LeaseTimeToLiveRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseTimeToLiveRequest>) {
         unsafe martlet__store__lease_time_to_live_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseTimeToLiveRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseTimeToLiveRequest) {
         self.init()
         id = unsafe raw.id
         keys = unsafe raw.keys != 0
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseTimeToLiveRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseTimeToLiveRequest, _ arena: MessageArena
+    ) {
         unsafe raw.id = id
         unsafe raw.keys = keys ? 1 : 0
     }
@@ -1749,12 +1765,14 @@ extension LeaseTimeToLiveResponse {
 }
 
 extension LeaseTimeToLiveResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseTimeToLiveResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseTimeToLiveResponse>) {
+    package static var name: StaticString { "LeaseTimeToLiveResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Store__LeaseTimeToLiveResponse>
+    ) {
         unsafe martlet__store__lease_time_to_live_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseTimeToLiveResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseTimeToLiveResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         id = unsafe raw.id
@@ -1763,7 +1781,9 @@ extension LeaseTimeToLiveResponse: @unsafe Packed {
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseTimeToLiveResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Store__LeaseTimeToLiveResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.id = id
         unsafe raw.ttl = ttl
@@ -1800,18 +1820,18 @@ extension LeaseListRequest {
 }
 
 extension LeaseListRequest: @unsafe Packed {
-    static var name: StaticString { "LeaseListRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseListRequest>) {
+    package static var name: StaticString { "LeaseListRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseListRequest>) {
         unsafe martlet__store__lease_list_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseListRequest) {
+    package init(unpacking raw: Martlet__Store__LeaseListRequest) {
         self.init()
         after = unsafe raw.after
         limit = unsafe raw.limit
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseListRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseListRequest, _ arena: MessageArena) {
         unsafe raw.after = after
         unsafe raw.limit = limit
     }
@@ -1843,19 +1863,19 @@ extension LeaseListResponse {
 }
 
 extension LeaseListResponse: @unsafe Packed {
-    static var name: StaticString { "LeaseListResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseListResponse>) {
+    package static var name: StaticString { "LeaseListResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__LeaseListResponse>) {
         unsafe martlet__store__lease_list_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__LeaseListResponse) {
+    package init(unpacking raw: Martlet__Store__LeaseListResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         ids = unsafe Array(unpacking: raw.ids, raw.n_ids)
         more = unsafe raw.more != 0
     }
 
-    func pack(into raw: inout Martlet__Store__LeaseListResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__LeaseListResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_ids = ids.count
         unsafe raw.ids = arena.copy(ids)
@@ -1880,16 +1900,16 @@ extension StatusRequest {
 }
 
 extension StatusRequest: @unsafe Packed {
-    static var name: StaticString { "StatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__StatusRequest>) {
+    package static var name: StaticString { "StatusRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__StatusRequest>) {
         unsafe martlet__store__status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__StatusRequest) {
+    package init(unpacking raw: Martlet__Store__StatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Store__StatusRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__StatusRequest, _ arena: MessageArena) {
     }
 }
 
@@ -2012,12 +2032,12 @@ extension StatusResponse {
 }
 
 extension StatusResponse: @unsafe Packed {
-    static var name: StaticString { "StatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__StatusResponse>) {
+    package static var name: StaticString { "StatusResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__StatusResponse>) {
         unsafe martlet__store__status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__StatusResponse) {
+    package init(unpacking raw: Martlet__Store__StatusResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         version = unsafe String(unpacking: raw.version)
@@ -2049,7 +2069,7 @@ extension StatusResponse: @unsafe Packed {
         lastTerm = unsafe raw.last_term
     }
 
-    func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__StatusResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.version = arena.copy(version)
         unsafe raw.name = arena.copy(name)
@@ -2100,16 +2120,16 @@ extension MemberListRequest {
 }
 
 extension MemberListRequest: @unsafe Packed {
-    static var name: StaticString { "MemberListRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberListRequest>) {
+    package static var name: StaticString { "MemberListRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberListRequest>) {
         unsafe martlet__store__member_list_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberListRequest) {
+    package init(unpacking raw: Martlet__Store__MemberListRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Store__MemberListRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberListRequest, _ arena: MessageArena) {
     }
 }
 
@@ -2159,12 +2179,12 @@ extension MemberInfo {
 }
 
 extension MemberInfo: @unsafe Packed {
-    static var name: StaticString { "MemberInfo" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberInfo>) {
+    package static var name: StaticString { "MemberInfo" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberInfo>) {
         unsafe martlet__store__member_info__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberInfo) {
+    package init(unpacking raw: Martlet__Store__MemberInfo) {
         self.init()
         id = unsafe raw.id
         name = unsafe String(unpacking: raw.name)
@@ -2176,7 +2196,7 @@ extension MemberInfo: @unsafe Packed {
         standing = unsafe raw.standing != 0
     }
 
-    func pack(into raw: inout Martlet__Store__MemberInfo, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberInfo, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.name = arena.copy(name)
         unsafe raw.peer_address = arena.copy(peerAddress)
@@ -2234,12 +2254,12 @@ extension Replacement {
 }
 
 extension Replacement: @unsafe Packed {
-    static var name: StaticString { "Replacement" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Replacement>) {
+    package static var name: StaticString { "Replacement" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__Replacement>) {
         unsafe martlet__store__replacement__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__Replacement) {
+    package init(unpacking raw: Martlet__Store__Replacement) {
         self.init()
         oldID = unsafe raw.old_id
         oldName = unsafe String(unpacking: raw.old_name)
@@ -2250,7 +2270,7 @@ extension Replacement: @unsafe Packed {
         givenUp = unsafe raw.given_up != 0
     }
 
-    func pack(into raw: inout Martlet__Store__Replacement, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__Replacement, _ arena: MessageArena) {
         unsafe raw.old_id = oldID
         unsafe raw.old_name = arena.copy(oldName)
         unsafe raw.new_id = newID
@@ -2303,12 +2323,12 @@ extension MemberListResponse {
 }
 
 extension MemberListResponse: @unsafe Packed {
-    static var name: StaticString { "MemberListResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberListResponse>) {
+    package static var name: StaticString { "MemberListResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberListResponse>) {
         unsafe martlet__store__member_list_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberListResponse) {
+    package init(unpacking raw: Martlet__Store__MemberListResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         members = unsafe Array(unpacking: raw.members, raw.n_members)
@@ -2318,7 +2338,7 @@ extension MemberListResponse: @unsafe Packed {
         appliedIndex = unsafe raw.applied_index
     }
 
-    func pack(into raw: inout Martlet__Store__MemberListResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberListResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_members = members.count
         unsafe raw.members = arena.copy(members)
@@ -2356,16 +2376,16 @@ extension MemberWatchRequest {
 }
 
 extension MemberWatchRequest: @unsafe Packed {
-    static var name: StaticString { "MemberWatchRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberWatchRequest>) {
+    package static var name: StaticString { "MemberWatchRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberWatchRequest>) {
         unsafe martlet__store__member_watch_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberWatchRequest) {
+    package init(unpacking raw: Martlet__Store__MemberWatchRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Store__MemberWatchRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberWatchRequest, _ arena: MessageArena) {
     }
 }
 
@@ -2416,12 +2436,12 @@ extension MemberAddRequest {
 }
 
 extension MemberAddRequest: @unsafe Packed {
-    static var name: StaticString { "MemberAddRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberAddRequest>) {
+    package static var name: StaticString { "MemberAddRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberAddRequest>) {
         unsafe martlet__store__member_add_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberAddRequest) {
+    package init(unpacking raw: Martlet__Store__MemberAddRequest) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         peerAddress = unsafe String(unpacking: raw.peer_address)
@@ -2431,7 +2451,7 @@ extension MemberAddRequest: @unsafe Packed {
         version = unsafe raw.version
     }
 
-    func pack(into raw: inout Martlet__Store__MemberAddRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberAddRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.peer_address = arena.copy(peerAddress)
         unsafe raw.n_client_addresses = clientAddresses.count
@@ -2466,17 +2486,17 @@ extension MemberRemoveRequest {
 }
 
 extension MemberRemoveRequest: @unsafe Packed {
-    static var name: StaticString { "MemberRemoveRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberRemoveRequest>) {
+    package static var name: StaticString { "MemberRemoveRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberRemoveRequest>) {
         unsafe martlet__store__member_remove_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberRemoveRequest) {
+    package init(unpacking raw: Martlet__Store__MemberRemoveRequest) {
         self.init()
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Store__MemberRemoveRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberRemoveRequest, _ arena: MessageArena) {
         unsafe raw.id = id
     }
 }
@@ -2504,17 +2524,17 @@ extension MemberPromoteRequest {
 }
 
 extension MemberPromoteRequest: @unsafe Packed {
-    static var name: StaticString { "MemberPromoteRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberPromoteRequest>) {
+    package static var name: StaticString { "MemberPromoteRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberPromoteRequest>) {
         unsafe martlet__store__member_promote_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberPromoteRequest) {
+    package init(unpacking raw: Martlet__Store__MemberPromoteRequest) {
         self.init()
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Store__MemberPromoteRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberPromoteRequest, _ arena: MessageArena) {
         unsafe raw.id = id
     }
 }
@@ -2550,12 +2570,12 @@ extension MemberUpdateRequest {
 }
 
 extension MemberUpdateRequest: @unsafe Packed {
-    static var name: StaticString { "MemberUpdateRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberUpdateRequest>) {
+    package static var name: StaticString { "MemberUpdateRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberUpdateRequest>) {
         unsafe martlet__store__member_update_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberUpdateRequest) {
+    package init(unpacking raw: Martlet__Store__MemberUpdateRequest) {
         self.init()
         id = unsafe raw.id
         name = unsafe String(unpacking: raw.name)
@@ -2563,7 +2583,7 @@ extension MemberUpdateRequest: @unsafe Packed {
         clientAddresses = unsafe Array(unpacking: raw.client_addresses, raw.n_client_addresses)
     }
 
-    func pack(into raw: inout Martlet__Store__MemberUpdateRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberUpdateRequest, _ arena: MessageArena) {
         unsafe raw.id = id
         unsafe raw.name = arena.copy(name)
         unsafe raw.peer_address = arena.copy(peerAddress)
@@ -2616,12 +2636,12 @@ extension MemberReplaceRequest {
 }
 
 extension MemberReplaceRequest: @unsafe Packed {
-    static var name: StaticString { "MemberReplaceRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberReplaceRequest>) {
+    package static var name: StaticString { "MemberReplaceRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MemberReplaceRequest>) {
         unsafe martlet__store__member_replace_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MemberReplaceRequest) {
+    package init(unpacking raw: Martlet__Store__MemberReplaceRequest) {
         self.init()
         oldID = unsafe raw.old_id
         name = unsafe String(unpacking: raw.name)
@@ -2631,7 +2651,7 @@ extension MemberReplaceRequest: @unsafe Packed {
         giveUp = unsafe raw.give_up != 0
     }
 
-    func pack(into raw: inout Martlet__Store__MemberReplaceRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MemberReplaceRequest, _ arena: MessageArena) {
         unsafe raw.old_id = oldID
         unsafe raw.name = arena.copy(name)
         unsafe raw.peer_address = arena.copy(peerAddress)
@@ -2665,17 +2685,17 @@ extension MoveLeaderRequest {
 }
 
 extension MoveLeaderRequest: @unsafe Packed {
-    static var name: StaticString { "MoveLeaderRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MoveLeaderRequest>) {
+    package static var name: StaticString { "MoveLeaderRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MoveLeaderRequest>) {
         unsafe martlet__store__move_leader_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MoveLeaderRequest) {
+    package init(unpacking raw: Martlet__Store__MoveLeaderRequest) {
         self.init()
         targetID = unsafe raw.target_id
     }
 
-    func pack(into raw: inout Martlet__Store__MoveLeaderRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MoveLeaderRequest, _ arena: MessageArena) {
         unsafe raw.target_id = targetID
     }
 }
@@ -2703,18 +2723,18 @@ extension MoveLeaderResponse {
 }
 
 extension MoveLeaderResponse: @unsafe Packed {
-    static var name: StaticString { "MoveLeaderResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MoveLeaderResponse>) {
+    package static var name: StaticString { "MoveLeaderResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Store__MoveLeaderResponse>) {
         unsafe martlet__store__move_leader_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Store__MoveLeaderResponse) {
+    package init(unpacking raw: Martlet__Store__MoveLeaderResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         leaderID = unsafe raw.leader_id
     }
 
-    func pack(into raw: inout Martlet__Store__MoveLeaderResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Store__MoveLeaderResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.leader_id = leaderID
     }

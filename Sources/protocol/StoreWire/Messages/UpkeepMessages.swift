@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/upkeep.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 public enum SlowCause: RawRepresentable, Hashable, Sendable {
     case none
@@ -152,16 +152,16 @@ extension MetricsRequest {
 }
 
 extension MetricsRequest: @unsafe Packed {
-    static var name: StaticString { "MetricsRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MetricsRequest>) {
+    package static var name: StaticString { "MetricsRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MetricsRequest>) {
         unsafe martlet__upkeep__metrics_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__MetricsRequest) {
+    package init(unpacking raw: Martlet__Upkeep__MetricsRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Upkeep__MetricsRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__MetricsRequest, _ arena: MessageArena) {
     }
 }
 
@@ -193,18 +193,18 @@ extension MetricsResponse {
 }
 
 extension MetricsResponse: @unsafe Packed {
-    static var name: StaticString { "MetricsResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MetricsResponse>) {
+    package static var name: StaticString { "MetricsResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MetricsResponse>) {
         unsafe martlet__upkeep__metrics_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__MetricsResponse) {
+    package init(unpacking raw: Martlet__Upkeep__MetricsResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         text = unsafe [UInt8](unpacking: raw.text)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__MetricsResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__MetricsResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.text = arena.copy(text)
     }
@@ -227,16 +227,18 @@ extension SlowOperationsRequest {
 }
 
 extension SlowOperationsRequest: @unsafe Packed {
-    static var name: StaticString { "SlowOperationsRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationsRequest>) {
+    package static var name: StaticString { "SlowOperationsRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationsRequest>) {
         unsafe martlet__upkeep__slow_operations_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SlowOperationsRequest) {
+    package init(unpacking raw: Martlet__Upkeep__SlowOperationsRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SlowOperationsRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__SlowOperationsRequest, _ arena: MessageArena
+    ) {
     }
 }
 
@@ -304,12 +306,12 @@ extension SlowOperationInfo {
 }
 
 extension SlowOperationInfo: @unsafe Packed {
-    static var name: StaticString { "SlowOperationInfo" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationInfo>) {
+    package static var name: StaticString { "SlowOperationInfo" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationInfo>) {
         unsafe martlet__upkeep__slow_operation_info__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SlowOperationInfo) {
+    package init(unpacking raw: Martlet__Upkeep__SlowOperationInfo) {
         self.init()
         number = unsafe raw.number
         agoUs = unsafe raw.ago_us
@@ -325,7 +327,7 @@ extension SlowOperationInfo: @unsafe Packed {
         words = unsafe String(unpacking: raw.words)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SlowOperationInfo, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__SlowOperationInfo, _ arena: MessageArena) {
         unsafe raw.number = number
         unsafe raw.ago_us = agoUs
         unsafe raw.method = method
@@ -370,19 +372,23 @@ extension SlowOperationsResponse {
 }
 
 extension SlowOperationsResponse: @unsafe Packed {
-    static var name: StaticString { "SlowOperationsResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationsResponse>) {
+    package static var name: StaticString { "SlowOperationsResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Upkeep__SlowOperationsResponse>
+    ) {
         unsafe martlet__upkeep__slow_operations_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SlowOperationsResponse) {
+    package init(unpacking raw: Martlet__Upkeep__SlowOperationsResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         operations = unsafe Array(unpacking: raw.operations, raw.n_operations)
         limitUs = unsafe raw.limit_us
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SlowOperationsResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__SlowOperationsResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_operations = operations.count
         unsafe raw.operations = arena.copy(operations)
@@ -408,16 +414,16 @@ extension RecordingRequest {
 }
 
 extension RecordingRequest: @unsafe Packed {
-    static var name: StaticString { "RecordingRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__RecordingRequest>) {
+    package static var name: StaticString { "RecordingRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__RecordingRequest>) {
         unsafe martlet__upkeep__recording_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__RecordingRequest) {
+    package init(unpacking raw: Martlet__Upkeep__RecordingRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Upkeep__RecordingRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__RecordingRequest, _ arena: MessageArena) {
     }
 }
 
@@ -454,12 +460,12 @@ extension RecordingResponse {
 }
 
 extension RecordingResponse: @unsafe Packed {
-    static var name: StaticString { "RecordingResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__RecordingResponse>) {
+    package static var name: StaticString { "RecordingResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__RecordingResponse>) {
         unsafe martlet__upkeep__recording_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__RecordingResponse) {
+    package init(unpacking raw: Martlet__Upkeep__RecordingResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         part = unsafe [UInt8](unpacking: raw.part)
@@ -467,7 +473,7 @@ extension RecordingResponse: @unsafe Packed {
         checksum = unsafe raw.checksum
     }
 
-    func pack(into raw: inout Martlet__Upkeep__RecordingResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__RecordingResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.part = arena.copy(part)
         unsafe raw.bytes = bytes
@@ -523,12 +529,12 @@ extension Alarm {
 }
 
 extension Alarm: @unsafe Packed {
-    static var name: StaticString { "Alarm" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__Alarm>) {
+    package static var name: StaticString { "Alarm" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__Alarm>) {
         unsafe martlet__upkeep__alarm__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__Alarm) {
+    package init(unpacking raw: Martlet__Upkeep__Alarm) {
         self.init()
         kind = unsafe AlarmKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
         member = unsafe raw.member
@@ -539,7 +545,7 @@ extension Alarm: @unsafe Packed {
         limitBytes = unsafe raw.limit_bytes
     }
 
-    func pack(into raw: inout Martlet__Upkeep__Alarm, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__Alarm, _ arena: MessageArena) {
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.member = member
         unsafe raw.since = since
@@ -580,19 +586,19 @@ extension AlarmsRequest {
 }
 
 extension AlarmsRequest: @unsafe Packed {
-    static var name: StaticString { "AlarmsRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__AlarmsRequest>) {
+    package static var name: StaticString { "AlarmsRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__AlarmsRequest>) {
         unsafe martlet__upkeep__alarms_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__AlarmsRequest) {
+    package init(unpacking raw: Martlet__Upkeep__AlarmsRequest) {
         self.init()
         action = unsafe AlarmAction(rawValue: Int32(bitPattern: raw.action.rawValue))
         kind = unsafe AlarmKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
         member = unsafe raw.member
     }
 
-    func pack(into raw: inout Martlet__Upkeep__AlarmsRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__AlarmsRequest, _ arena: MessageArena) {
         unsafe raw.action = .init(rawValue: UInt32(bitPattern: action.rawValue))
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.member = member
@@ -626,19 +632,19 @@ extension AlarmsResponse {
 }
 
 extension AlarmsResponse: @unsafe Packed {
-    static var name: StaticString { "AlarmsResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__AlarmsResponse>) {
+    package static var name: StaticString { "AlarmsResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__AlarmsResponse>) {
         unsafe martlet__upkeep__alarms_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__AlarmsResponse) {
+    package init(unpacking raw: Martlet__Upkeep__AlarmsResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         alarms = unsafe Array(unpacking: raw.alarms, raw.n_alarms)
         clusterTime = unsafe raw.cluster_time
     }
 
-    func pack(into raw: inout Martlet__Upkeep__AlarmsResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__AlarmsResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.n_alarms = alarms.count
         unsafe raw.alarms = arena.copy(alarms)
@@ -673,18 +679,18 @@ extension DigestRequest {
 }
 
 extension DigestRequest: @unsafe Packed {
-    static var name: StaticString { "DigestRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__DigestRequest>) {
+    package static var name: StaticString { "DigestRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__DigestRequest>) {
         unsafe martlet__upkeep__digest_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__DigestRequest) {
+    package init(unpacking raw: Martlet__Upkeep__DigestRequest) {
         self.init()
         keys = unsafe raw.keys != 0
         revision = unsafe raw.revision
     }
 
-    func pack(into raw: inout Martlet__Upkeep__DigestRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__DigestRequest, _ arena: MessageArena) {
         unsafe raw.keys = keys ? 1 : 0
         unsafe raw.revision = revision
     }
@@ -743,12 +749,12 @@ extension DigestResponse {
 }
 
 extension DigestResponse: @unsafe Packed {
-    static var name: StaticString { "DigestResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__DigestResponse>) {
+    package static var name: StaticString { "DigestResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__DigestResponse>) {
         unsafe martlet__upkeep__digest_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__DigestResponse) {
+    package init(unpacking raw: Martlet__Upkeep__DigestResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         appliedIndex = unsafe raw.applied_index
@@ -762,7 +768,7 @@ extension DigestResponse: @unsafe Packed {
         name = unsafe String(unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__DigestResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__DigestResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.applied_index = appliedIndex
         unsafe raw.digest = digest
@@ -798,17 +804,17 @@ extension ScrubRequest {
 }
 
 extension ScrubRequest: @unsafe Packed {
-    static var name: StaticString { "ScrubRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ScrubRequest>) {
+    package static var name: StaticString { "ScrubRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ScrubRequest>) {
         unsafe martlet__upkeep__scrub_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__ScrubRequest) {
+    package init(unpacking raw: Martlet__Upkeep__ScrubRequest) {
         self.init()
         now = unsafe raw.now != 0
     }
 
-    func pack(into raw: inout Martlet__Upkeep__ScrubRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__ScrubRequest, _ arena: MessageArena) {
         unsafe raw.now = now ? 1 : 0
     }
 }
@@ -876,12 +882,12 @@ extension ScrubResponse {
 }
 
 extension ScrubResponse: @unsafe Packed {
-    static var name: StaticString { "ScrubResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ScrubResponse>) {
+    package static var name: StaticString { "ScrubResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ScrubResponse>) {
         unsafe martlet__upkeep__scrub_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__ScrubResponse) {
+    package init(unpacking raw: Martlet__Upkeep__ScrubResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         name = unsafe String(unpacking: raw.name)
@@ -897,7 +903,7 @@ extension ScrubResponse: @unsafe Packed {
         health = unsafe Health(rawValue: Int32(bitPattern: raw.health.rawValue))
     }
 
-    func pack(into raw: inout Martlet__Upkeep__ScrubResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__ScrubResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.name = arena.copy(name)
         unsafe raw.running = running ? 1 : 0
@@ -962,12 +968,12 @@ extension BackupRequest {
 }
 
 extension BackupRequest: @unsafe Packed {
-    static var name: StaticString { "BackupRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupRequest>) {
+    package static var name: StaticString { "BackupRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupRequest>) {
         unsafe martlet__upkeep__backup_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__BackupRequest) {
+    package init(unpacking raw: Martlet__Upkeep__BackupRequest) {
         self.init()
         sinceIndex = unsafe raw.since_index
         sinceTerm = unsafe raw.since_term
@@ -977,7 +983,7 @@ extension BackupRequest: @unsafe Packed {
         changes = unsafe raw.changes != 0
     }
 
-    func pack(into raw: inout Martlet__Upkeep__BackupRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__BackupRequest, _ arena: MessageArena) {
         unsafe raw.since_index = sinceIndex
         unsafe raw.since_term = sinceTerm
         unsafe raw.bytes_per_second = bytesPerSecond
@@ -1040,12 +1046,12 @@ extension BackupResponse {
 }
 
 extension BackupResponse: @unsafe Packed {
-    static var name: StaticString { "BackupResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupResponse>) {
+    package static var name: StaticString { "BackupResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupResponse>) {
         unsafe martlet__upkeep__backup_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__BackupResponse) {
+    package init(unpacking raw: Martlet__Upkeep__BackupResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         head = unsafe BackupHead?(unpacking: raw.head)
@@ -1055,7 +1061,7 @@ extension BackupResponse: @unsafe Packed {
         waiting = unsafe String(unpacking: raw.waiting)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__BackupResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__BackupResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.head = arena.copy(head)
         unsafe raw.records = arena.copy(records)
@@ -1116,12 +1122,12 @@ extension BackupHead {
 }
 
 extension BackupHead: @unsafe Packed {
-    static var name: StaticString { "BackupHead" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupHead>) {
+    package static var name: StaticString { "BackupHead" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__BackupHead>) {
         unsafe martlet__upkeep__backup_head__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__BackupHead) {
+    package init(unpacking raw: Martlet__Upkeep__BackupHead) {
         self.init()
         index = unsafe raw.index
         term = unsafe raw.term
@@ -1133,7 +1139,7 @@ extension BackupHead: @unsafe Packed {
         changes = unsafe raw.changes != 0
     }
 
-    func pack(into raw: inout Martlet__Upkeep__BackupHead, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__BackupHead, _ arena: MessageArena) {
         unsafe raw.index = index
         unsafe raw.term = term
         unsafe raw.revision = revision
@@ -1168,17 +1174,19 @@ extension ClusterVersionRequest {
 }
 
 extension ClusterVersionRequest: @unsafe Packed {
-    static var name: StaticString { "ClusterVersionRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ClusterVersionRequest>) {
+    package static var name: StaticString { "ClusterVersionRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ClusterVersionRequest>) {
         unsafe martlet__upkeep__cluster_version_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__ClusterVersionRequest) {
+    package init(unpacking raw: Martlet__Upkeep__ClusterVersionRequest) {
         self.init()
         downgradeTo = unsafe raw.downgrade_to
     }
 
-    func pack(into raw: inout Martlet__Upkeep__ClusterVersionRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__ClusterVersionRequest, _ arena: MessageArena
+    ) {
         unsafe raw.downgrade_to = downgradeTo
     }
 }
@@ -1210,19 +1218,19 @@ extension MemberVersion {
 }
 
 extension MemberVersion: @unsafe Packed {
-    static var name: StaticString { "MemberVersion" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MemberVersion>) {
+    package static var name: StaticString { "MemberVersion" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MemberVersion>) {
         unsafe martlet__upkeep__member_version__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__MemberVersion) {
+    package init(unpacking raw: Martlet__Upkeep__MemberVersion) {
         self.init()
         memberID = unsafe raw.member_id
         name = unsafe String(unpacking: raw.name)
         supported = unsafe raw.supported
     }
 
-    func pack(into raw: inout Martlet__Upkeep__MemberVersion, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__MemberVersion, _ arena: MessageArena) {
         unsafe raw.member_id = memberID
         unsafe raw.name = arena.copy(name)
         unsafe raw.supported = supported
@@ -1263,12 +1271,14 @@ extension ClusterVersionResponse {
 }
 
 extension ClusterVersionResponse: @unsafe Packed {
-    static var name: StaticString { "ClusterVersionResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__ClusterVersionResponse>) {
+    package static var name: StaticString { "ClusterVersionResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Upkeep__ClusterVersionResponse>
+    ) {
         unsafe martlet__upkeep__cluster_version_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__ClusterVersionResponse) {
+    package init(unpacking raw: Martlet__Upkeep__ClusterVersionResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         clusterVersion = unsafe raw.cluster_version
@@ -1276,7 +1286,9 @@ extension ClusterVersionResponse: @unsafe Packed {
         objection = unsafe String(unpacking: raw.objection)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__ClusterVersionResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__ClusterVersionResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.cluster_version = clusterVersion
         unsafe raw.n_members = members.count
@@ -1311,17 +1323,17 @@ extension SecretsKeysRequest {
 }
 
 extension SecretsKeysRequest: @unsafe Packed {
-    static var name: StaticString { "SecretsKeysRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysRequest>) {
+    package static var name: StaticString { "SecretsKeysRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysRequest>) {
         unsafe martlet__upkeep__secrets_keys_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SecretsKeysRequest) {
+    package init(unpacking raw: Martlet__Upkeep__SecretsKeysRequest) {
         self.init()
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SecretsKeysRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__SecretsKeysRequest, _ arena: MessageArena) {
         unsafe raw.n_keys = keys.count
         unsafe raw.keys = arena.copy(keys)
     }
@@ -1349,17 +1361,17 @@ extension SecretsKeysResponse {
 }
 
 extension SecretsKeysResponse: @unsafe Packed {
-    static var name: StaticString { "SecretsKeysResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysResponse>) {
+    package static var name: StaticString { "SecretsKeysResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysResponse>) {
         unsafe martlet__upkeep__secrets_keys_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SecretsKeysResponse) {
+    package init(unpacking raw: Martlet__Upkeep__SecretsKeysResponse) {
         self.init()
         keys = unsafe Array(unpacking: raw.keys, raw.n_keys)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SecretsKeysResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__SecretsKeysResponse, _ arena: MessageArena) {
         unsafe raw.n_keys = keys.count
         unsafe raw.keys = arena.copy(keys)
     }
@@ -1383,16 +1395,20 @@ extension SecretsKeysStatusRequest {
 }
 
 extension SecretsKeysStatusRequest: @unsafe Packed {
-    static var name: StaticString { "SecretsKeysStatusRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusRequest>) {
+    package static var name: StaticString { "SecretsKeysStatusRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusRequest>
+    ) {
         unsafe martlet__upkeep__secrets_keys_status_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusRequest) {
+    package init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusRequest) {
         self.init()
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SecretsKeysStatusRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__SecretsKeysStatusRequest, _ arena: MessageArena
+    ) {
     }
 }
 
@@ -1438,12 +1454,12 @@ extension MemberSecretsKeys {
 }
 
 extension MemberSecretsKeys: @unsafe Packed {
-    static var name: StaticString { "MemberSecretsKeys" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MemberSecretsKeys>) {
+    package static var name: StaticString { "MemberSecretsKeys" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__MemberSecretsKeys>) {
         unsafe martlet__upkeep__member_secrets_keys__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__MemberSecretsKeys) {
+    package init(unpacking raw: Martlet__Upkeep__MemberSecretsKeys) {
         self.init()
         name = unsafe String(unpacking: raw.name)
         isVoter = unsafe raw.is_voter != 0
@@ -1453,7 +1469,7 @@ extension MemberSecretsKeys: @unsafe Packed {
         held = unsafe Array(unpacking: raw.held, raw.n_held)
     }
 
-    func pack(into raw: inout Martlet__Upkeep__MemberSecretsKeys, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Upkeep__MemberSecretsKeys, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.is_voter = isVoter ? 1 : 0
         unsafe raw.reachable = reachable ? 1 : 0
@@ -1515,12 +1531,14 @@ extension SecretsKeysStatusResponse {
 }
 
 extension SecretsKeysStatusResponse: @unsafe Packed {
-    static var name: StaticString { "SecretsKeysStatusResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusResponse>) {
+    package static var name: StaticString { "SecretsKeysStatusResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Upkeep__SecretsKeysStatusResponse>
+    ) {
         unsafe martlet__upkeep__secrets_keys_status_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusResponse) {
+    package init(unpacking raw: Martlet__Upkeep__SecretsKeysStatusResponse) {
         self.init()
         members = unsafe Array(unpacking: raw.members, raw.n_members)
         rotation = unsafe [UInt8](unpacking: raw.rotation)
@@ -1532,7 +1550,9 @@ extension SecretsKeysStatusResponse: @unsafe Packed {
         revision = unsafe raw.revision
     }
 
-    func pack(into raw: inout Martlet__Upkeep__SecretsKeysStatusResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Upkeep__SecretsKeysStatusResponse, _ arena: MessageArena
+    ) {
         unsafe raw.n_members = members.count
         unsafe raw.members = arena.copy(members)
         unsafe raw.rotation = arena.copy(rotation)

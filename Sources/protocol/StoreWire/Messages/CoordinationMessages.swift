@@ -1,7 +1,7 @@
 // Made by proto/generate from proto/coordination.proto. Do not edit.
 
 package import Base
-internal import CProtobuf
+package import CProtobuf
 
 /// Opens a session. Errors: INVALID_ARGUMENT for a ttl out of range; OVERLOADED if there are
 /// 100,000 sessions.
@@ -31,18 +31,22 @@ extension SessionOpenRequest {
 }
 
 extension SessionOpenRequest: @unsafe Packed {
-    static var name: StaticString { "SessionOpenRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__SessionOpenRequest>) {
+    package static var name: StaticString { "SessionOpenRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__SessionOpenRequest>
+    ) {
         unsafe martlet__coordination__session_open_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__SessionOpenRequest) {
+    package init(unpacking raw: Martlet__Coordination__SessionOpenRequest) {
         self.init()
         ttl = unsafe raw.ttl
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Coordination__SessionOpenRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__SessionOpenRequest, _ arena: MessageArena
+    ) {
         unsafe raw.ttl = ttl
         unsafe raw.id = id
     }
@@ -73,19 +77,23 @@ extension SessionOpenResponse {
 }
 
 extension SessionOpenResponse: @unsafe Packed {
-    static var name: StaticString { "SessionOpenResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__SessionOpenResponse>) {
+    package static var name: StaticString { "SessionOpenResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__SessionOpenResponse>
+    ) {
         unsafe martlet__coordination__session_open_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__SessionOpenResponse) {
+    package init(unpacking raw: Martlet__Coordination__SessionOpenResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         id = unsafe raw.id
         ttl = unsafe raw.ttl
     }
 
-    func pack(into raw: inout Martlet__Coordination__SessionOpenResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__SessionOpenResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.id = id
         unsafe raw.ttl = ttl
@@ -114,17 +122,21 @@ extension SessionCloseRequest {
 }
 
 extension SessionCloseRequest: @unsafe Packed {
-    static var name: StaticString { "SessionCloseRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__SessionCloseRequest>) {
+    package static var name: StaticString { "SessionCloseRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__SessionCloseRequest>
+    ) {
         unsafe martlet__coordination__session_close_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__SessionCloseRequest) {
+    package init(unpacking raw: Martlet__Coordination__SessionCloseRequest) {
         self.init()
         id = unsafe raw.id
     }
 
-    func pack(into raw: inout Martlet__Coordination__SessionCloseRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__SessionCloseRequest, _ arena: MessageArena
+    ) {
         unsafe raw.id = id
     }
 }
@@ -150,17 +162,21 @@ extension SessionCloseResponse {
 }
 
 extension SessionCloseResponse: @unsafe Packed {
-    static var name: StaticString { "SessionCloseResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__SessionCloseResponse>) {
+    package static var name: StaticString { "SessionCloseResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__SessionCloseResponse>
+    ) {
         unsafe martlet__coordination__session_close_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__SessionCloseResponse) {
+    package init(unpacking raw: Martlet__Coordination__SessionCloseResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Coordination__SessionCloseResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__SessionCloseResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -222,12 +238,12 @@ extension OnceRequest {
 }
 
 extension OnceRequest: @unsafe Packed {
-    static var name: StaticString { "OnceRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__OnceRequest>) {
+    package static var name: StaticString { "OnceRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__OnceRequest>) {
         unsafe martlet__coordination__once_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__OnceRequest) {
+    package init(unpacking raw: Martlet__Coordination__OnceRequest) {
         self.init()
         session = unsafe raw.session
         sequence = unsafe raw.sequence
@@ -236,7 +252,7 @@ extension OnceRequest: @unsafe Packed {
         body = unsafe [UInt8](unpacking: raw.body)
     }
 
-    func pack(into raw: inout Martlet__Coordination__OnceRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__OnceRequest, _ arena: MessageArena) {
         unsafe raw.session = session
         unsafe raw.sequence = sequence
         unsafe raw.acknowledged_below = acknowledgedBelow
@@ -274,19 +290,19 @@ extension OnceResponse {
 }
 
 extension OnceResponse: @unsafe Packed {
-    static var name: StaticString { "OnceResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__OnceResponse>) {
+    package static var name: StaticString { "OnceResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__OnceResponse>) {
         unsafe martlet__coordination__once_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__OnceResponse) {
+    package init(unpacking raw: Martlet__Coordination__OnceResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         answer = unsafe [UInt8](unpacking: raw.answer)
         repeated = unsafe raw.repeated != 0
     }
 
-    func pack(into raw: inout Martlet__Coordination__OnceResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__OnceResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.answer = arena.copy(answer)
         unsafe raw.repeated = repeated ? 1 : 0
@@ -323,19 +339,19 @@ extension LockRequest {
 }
 
 extension LockRequest: @unsafe Packed {
-    static var name: StaticString { "LockRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__LockRequest>) {
+    package static var name: StaticString { "LockRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__LockRequest>) {
         unsafe martlet__coordination__lock_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__LockRequest) {
+    package init(unpacking raw: Martlet__Coordination__LockRequest) {
         self.init()
         name = unsafe [UInt8](unpacking: raw.name)
         lease = unsafe raw.lease
         noWait = unsafe raw.no_wait != 0
     }
 
-    func pack(into raw: inout Martlet__Coordination__LockRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__LockRequest, _ arena: MessageArena) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.lease = lease
         unsafe raw.no_wait = noWait ? 1 : 0
@@ -368,19 +384,19 @@ extension LockResponse {
 }
 
 extension LockResponse: @unsafe Packed {
-    static var name: StaticString { "LockResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__LockResponse>) {
+    package static var name: StaticString { "LockResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__LockResponse>) {
         unsafe martlet__coordination__lock_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__LockResponse) {
+    package init(unpacking raw: Martlet__Coordination__LockResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         key = unsafe [UInt8](unpacking: raw.key)
         token = unsafe raw.token
     }
 
-    func pack(into raw: inout Martlet__Coordination__LockResponse, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__LockResponse, _ arena: MessageArena) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.key = arena.copy(key)
         unsafe raw.token = token
@@ -412,18 +428,18 @@ extension UnlockRequest {
 }
 
 extension UnlockRequest: @unsafe Packed {
-    static var name: StaticString { "UnlockRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__UnlockRequest>) {
+    package static var name: StaticString { "UnlockRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__UnlockRequest>) {
         unsafe martlet__coordination__unlock_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__UnlockRequest) {
+    package init(unpacking raw: Martlet__Coordination__UnlockRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         token = unsafe raw.token
     }
 
-    func pack(into raw: inout Martlet__Coordination__UnlockRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__UnlockRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.token = token
     }
@@ -450,17 +466,19 @@ extension UnlockResponse {
 }
 
 extension UnlockResponse: @unsafe Packed {
-    static var name: StaticString { "UnlockResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__UnlockResponse>) {
+    package static var name: StaticString { "UnlockResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__UnlockResponse>) {
         unsafe martlet__coordination__unlock_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__UnlockResponse) {
+    package init(unpacking raw: Martlet__Coordination__UnlockResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Coordination__UnlockResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__UnlockResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -497,12 +515,12 @@ extension CampaignRequest {
 }
 
 extension CampaignRequest: @unsafe Packed {
-    static var name: StaticString { "CampaignRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__CampaignRequest>) {
+    package static var name: StaticString { "CampaignRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__CampaignRequest>) {
         unsafe martlet__coordination__campaign_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__CampaignRequest) {
+    package init(unpacking raw: Martlet__Coordination__CampaignRequest) {
         self.init()
         name = unsafe [UInt8](unpacking: raw.name)
         lease = unsafe raw.lease
@@ -510,7 +528,9 @@ extension CampaignRequest: @unsafe Packed {
         noWait = unsafe raw.no_wait != 0
     }
 
-    func pack(into raw: inout Martlet__Coordination__CampaignRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__CampaignRequest, _ arena: MessageArena
+    ) {
         unsafe raw.name = arena.copy(name)
         unsafe raw.lease = lease
         unsafe raw.value = arena.copy(value)
@@ -544,19 +564,23 @@ extension CampaignResponse {
 }
 
 extension CampaignResponse: @unsafe Packed {
-    static var name: StaticString { "CampaignResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__CampaignResponse>) {
+    package static var name: StaticString { "CampaignResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__CampaignResponse>
+    ) {
         unsafe martlet__coordination__campaign_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__CampaignResponse) {
+    package init(unpacking raw: Martlet__Coordination__CampaignResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         key = unsafe [UInt8](unpacking: raw.key)
         token = unsafe raw.token
     }
 
-    func pack(into raw: inout Martlet__Coordination__CampaignResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__CampaignResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.key = arena.copy(key)
         unsafe raw.token = token
@@ -589,19 +613,21 @@ extension ProclaimRequest {
 }
 
 extension ProclaimRequest: @unsafe Packed {
-    static var name: StaticString { "ProclaimRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ProclaimRequest>) {
+    package static var name: StaticString { "ProclaimRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ProclaimRequest>) {
         unsafe martlet__coordination__proclaim_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ProclaimRequest) {
+    package init(unpacking raw: Martlet__Coordination__ProclaimRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         token = unsafe raw.token
         value = unsafe [UInt8](unpacking: raw.value)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ProclaimRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ProclaimRequest, _ arena: MessageArena
+    ) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.token = token
         unsafe raw.value = arena.copy(value)
@@ -629,17 +655,21 @@ extension ProclaimResponse {
 }
 
 extension ProclaimResponse: @unsafe Packed {
-    static var name: StaticString { "ProclaimResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ProclaimResponse>) {
+    package static var name: StaticString { "ProclaimResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__ProclaimResponse>
+    ) {
         unsafe martlet__coordination__proclaim_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ProclaimResponse) {
+    package init(unpacking raw: Martlet__Coordination__ProclaimResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ProclaimResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ProclaimResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -668,18 +698,18 @@ extension ResignRequest {
 }
 
 extension ResignRequest: @unsafe Packed {
-    static var name: StaticString { "ResignRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ResignRequest>) {
+    package static var name: StaticString { "ResignRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ResignRequest>) {
         unsafe martlet__coordination__resign_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ResignRequest) {
+    package init(unpacking raw: Martlet__Coordination__ResignRequest) {
         self.init()
         key = unsafe [UInt8](unpacking: raw.key)
         token = unsafe raw.token
     }
 
-    func pack(into raw: inout Martlet__Coordination__ResignRequest, _ arena: Arena) {
+    package func pack(into raw: inout Martlet__Coordination__ResignRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.token = token
     }
@@ -706,17 +736,19 @@ extension ResignResponse {
 }
 
 extension ResignResponse: @unsafe Packed {
-    static var name: StaticString { "ResignResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ResignResponse>) {
+    package static var name: StaticString { "ResignResponse" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ResignResponse>) {
         unsafe martlet__coordination__resign_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ResignResponse) {
+    package init(unpacking raw: Martlet__Coordination__ResignResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ResignResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ResignResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
     }
 }
@@ -743,17 +775,21 @@ extension ElectionLeaderRequest {
 }
 
 extension ElectionLeaderRequest: @unsafe Packed {
-    static var name: StaticString { "ElectionLeaderRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionLeaderRequest>) {
+    package static var name: StaticString { "ElectionLeaderRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionLeaderRequest>
+    ) {
         unsafe martlet__coordination__election_leader_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ElectionLeaderRequest) {
+    package init(unpacking raw: Martlet__Coordination__ElectionLeaderRequest) {
         self.init()
         name = unsafe [UInt8](unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ElectionLeaderRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ElectionLeaderRequest, _ arena: MessageArena
+    ) {
         unsafe raw.name = arena.copy(name)
     }
 }
@@ -782,18 +818,22 @@ extension ElectionLeaderResponse {
 }
 
 extension ElectionLeaderResponse: @unsafe Packed {
-    static var name: StaticString { "ElectionLeaderResponse" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionLeaderResponse>) {
+    package static var name: StaticString { "ElectionLeaderResponse" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionLeaderResponse>
+    ) {
         unsafe martlet__coordination__election_leader_response__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ElectionLeaderResponse) {
+    package init(unpacking raw: Martlet__Coordination__ElectionLeaderResponse) {
         self.init()
         header = unsafe ResponseHeader?(unpacking: raw.header)
         leader = unsafe KeyValue?(unpacking: raw.leader)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ElectionLeaderResponse, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ElectionLeaderResponse, _ arena: MessageArena
+    ) {
         unsafe raw.header = arena.copy(header)
         unsafe raw.leader = arena.copy(leader)
     }
@@ -824,17 +864,21 @@ extension ElectionObserveRequest {
 }
 
 extension ElectionObserveRequest: @unsafe Packed {
-    static var name: StaticString { "ElectionObserveRequest" }
-    static func start(_ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionObserveRequest>) {
+    package static var name: StaticString { "ElectionObserveRequest" }
+    package static func start(
+        _ raw: UnsafeMutablePointer<Martlet__Coordination__ElectionObserveRequest>
+    ) {
         unsafe martlet__coordination__election_observe_request__init(raw)
     }
 
-    init(unpacking raw: Martlet__Coordination__ElectionObserveRequest) {
+    package init(unpacking raw: Martlet__Coordination__ElectionObserveRequest) {
         self.init()
         name = unsafe [UInt8](unpacking: raw.name)
     }
 
-    func pack(into raw: inout Martlet__Coordination__ElectionObserveRequest, _ arena: Arena) {
+    package func pack(
+        into raw: inout Martlet__Coordination__ElectionObserveRequest, _ arena: MessageArena
+    ) {
         unsafe raw.name = arena.copy(name)
     }
 }
