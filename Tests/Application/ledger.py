@@ -41,6 +41,8 @@ class Summary:
 class Ledger:
     def __init__(self, path):
         self.path = pathlib.Path(path)
+        # Acknowledged rows that a promotion or a restore was allowed to lose.
+        self.written_off = set()
 
     def append(self, entry):
         """One write for each line, so that the lines of threads do not mix."""
@@ -52,11 +54,18 @@ class Ledger:
         lines = self.path.read_text().split("\n")[:-1] if self.path.exists() else []
         return [entry for line in lines if (entry := Entry(**json.loads(line))).time >= since]
 
+    def write_off(self, read_rows, copied, stopped):
+        """Accepts the loss of the rows that were acknowledged between these times, and returns them."""
+        entries, stored = self.entries(copied), set(read_rows())
+        lost = {entry.row for entry in entries if entry.error is None and entry.time < stopped} - stored
+        self.written_off |= lost
+        return lost
+
     def compare(self, read_rows, since=None):
         """Sums up the time since `since`, or since the first request. `read_rows` returns the database's rows."""
         # The ledger is read first, so each of its acknowledged rows was committed before the database is asked.
         entries, now = self.entries(), time.monotonic()
-        stored = set(read_rows())
+        stored = set(read_rows()) | self.written_off
         since = since or entries[0].time
         acknowledged = [entry for entry in entries if entry.error is None]
         times = sorted(entry.time for entry in acknowledged if entry.time >= since)

@@ -1,4 +1,4 @@
-"""A small S3 server on 127.0.0.1: one bucket in memory, which verifies every signature and payload hash."""
+"""A small S3 server with one bucket in memory, which verifies every signature and payload hash."""
 
 import hashlib
 import hmac
@@ -93,11 +93,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class StandIn(http.server.ThreadingHTTPServer):
-    def __init__(self, port=0):
-        super().__init__(("127.0.0.1", port), Handler)
+    def __init__(self, port=0, address="127.0.0.1"):
+        super().__init__((address, port), Handler)
         self.objects, self.is_down = {}, False
         self.variables = {"AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET, "AWS_REGION": REGION,
-                          "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}"}
+                          "AWS_ENDPOINT_URL": f"http://{address}:{self.server_port}"}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *details):

@@ -8,11 +8,13 @@ The registry and the client run until `compose/rig down`.
 
 import argparse
 import contextlib
+import dataclasses
 import json
 import secrets
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 from container_images import REGISTRY, save, serve_registry
 from nodes import ROOT, rig, rig_folder, until
@@ -74,8 +76,28 @@ def await_services(patience=RECOVERY_LIMIT):
         until(f"'{service}' has {count} healthy", lambda: conditions(service) == ["well"] * count, patience)
 
 
+@dataclasses.dataclass(frozen=True)
+class Deployment:
+    """What differs between the application as unit files and as a Compose project."""
+
+    # What the names of its units begin with.
+    prefix: str
+    volume: str
+    web_image: str
+    # The units that run on every machine.
+    global_units: list[str]
+    fetch: Callable[[str], object]
+    await_services: Callable[[], object]
+
+    def unit(self, name):
+        return f"{self.prefix}{name}.service"
+
+
+UNITS = Deployment("", "pgdata", f"{REGISTRY}/shop/web:1", ["proxy"], fetch, await_services)
+
+
 def await_progress():
-    """Waits until a new row has gone through each machine's proxy, and has reached the cache and the database."""
+    """Waits until a new row has gone through each machine, and has reached the cache and the database."""
     since, addresses = time.monotonic(), set(machines().values())
 
     def working():
@@ -84,29 +106,29 @@ def await_progress():
     until("rows are acknowledged through every machine", lambda: working() == addresses)
 
 
-def verify(title="in all", since=None):
+def verify(title="in all", since=None, shop=UNITS):
     """Prints and returns what the client has seen since then. Fails if any acknowledged row is missing."""
-    summary = LEDGER.compare(lambda: fetch("/rows"), since)
+    summary = LEDGER.compare(lambda: shop.fetch("/rows"), since)
     print(f"{title}: {summary}", flush=True)
     assert not summary.missing, f"{len(summary.missing)} acknowledged rows are missing, such as {summary.missing[0]}"
     return summary
 
 
 @contextlib.contextmanager
-def surviving(title):
+def surviving(title, shop=UNITS):
     """After the block, the whole application must come back without a command, and with every acknowledged row."""
     began = time.monotonic()
     yield
-    await_services()
+    shop.await_services()
     await_progress()
-    verify(title, began)
+    verify(title, began, shop)
 
 
-def run_report():
+def run_report(shop=UNITS):
     """Runs the nightly job now. It must count at least the rows that were acknowledged before."""
-    runs, rows = len(fetch("/reports")), sum(entry.error is None for entry in LEDGER.entries())
-    martlet("unit", "restart", "report.service")
-    counts = until("the report is stored", lambda: fetch("/reports")[runs:])
+    runs, rows = len(shop.fetch("/reports")), sum(entry.error is None for entry in LEDGER.entries())
+    martlet("unit", "restart", shop.unit("report"))
+    counts = until("the report is stored", lambda: shop.fetch("/reports")[runs:])
     assert counts[-1] >= rows, f"the report counts {counts[-1]} of {rows} rows"
 
 

@@ -4,34 +4,51 @@ The rows are checked before the commands' output, so that a loss of data is repo
 """
 
 import concurrent.futures
+import re
 import time
 
-from application import LEDGER, machine_of, machines, surviving
-from nodes import rig, throughout, until
+from application import LEDGER, UNITS, machine_of, machines, surviving
+from image_nodes import boot_id
+from nodes import rig, throughout, until, write
 from releases import bundle, martlet, query, sh
 
-DATABASE, VOLUME = "db.service", "pgdata"
+DATABASE, VOLUME = UNITS.unit("db"), UNITS.volume
+# The message is in a file of its own, so that only the unit's log can supply it, and not its command line.
+FAULT_SCRIPT = "/etc/web-fault"
+FAULT_MESSAGE = "libshop.so.1 is missing from this release"
+# The first release is installed into slot b.
+FAULT = f"""\
+if grep -qx b /run/martlet-boot/slot; then
+    echo '{FAULT_MESSAGE}' >&2
+    exit 1
+fi
+"""
 
 
-def database_machine():
-    return until("the database has a machine", lambda: machine_of(DATABASE))
+def database_machine(shop=UNITS):
+    return until("the database has a machine", lambda: machine_of(shop.unit("db")))
 
 
 def containers(name):
-    return sorted(sh(name, "podman ps --format {{.Names}}").split())
+    """The unit of each running container."""
+    return sorted(sh(name, "podman ps --format {{.Labels.PODMAN_SYSTEMD_UNIT}}").split())
 
 
-def assert_data_is_only_on(home):
+def boot_ids():
+    return {name: until(f"'{name}' is up", lambda name=name: boot_id(name)) for name in machines()}
+
+
+def assert_data_is_only_on(home, shop=UNITS):
     """podman creates the volume wherever the database is started, so this also finds a start that did not last."""
-    holders = [name for name in machines() if VOLUME in sh(name, "podman volume ls --quiet").split()]
-    assert holders == [home] and database_machine() == home, f"the data of '{home}' is on {holders}"
-    listed = [(row["machine"], row["units"]) for row in query("volume", "list") if row["name"] == VOLUME]
-    assert listed == [(home, [DATABASE])], listed
+    holders = [name for name in machines() if shop.volume in sh(name, "podman volume ls --quiet").split()]
+    assert holders == [home] and database_machine(shop) == home, f"the data of '{home}' is on {holders}"
+    listed = [(row["machine"], row["units"]) for row in query("volume", "list") if row["name"] == shop.volume]
+    assert listed == [(home, [shop.unit("db")])], listed
 
 
-def assert_names_the_volume(done):
+def assert_names_the_volume(done, shop):
     text = done.stdout + done.stderr
-    assert DATABASE in text and VOLUME in text, text
+    assert shop.unit("db") in text and shop.volume in text, text
 
 
 def assert_database_stays_down(lost_at, seconds):
@@ -48,11 +65,11 @@ def on_all_machines(verb):
         list(pool.map(lambda name: rig(verb, name), machines()))
 
 
-def drain(name):
-    """Everything leaves the machine, except its proxy and the database."""
-    home = database_machine()
-    staying = ["db", "proxy"] if name == home else ["proxy"]
-    with surviving(f"drain of {name}" + (", the database's machine" if name == home else "")):
+def drain(name, shop=UNITS):
+    """Everything leaves the machine, except global units and the database."""
+    home = database_machine(shop)
+    staying = sorted(map(shop.unit, shop.global_units + (["db"] if name == home else [])))
+    with surviving(f"drain of {name}" + (", the database's machine" if name == home else ""), shop):
         preview = martlet("machine", "drain", name, "--dry-run", code=None)
         done = martlet("machine", "drain", name, "--timeout", "2m", code=None)
     try:
@@ -61,19 +78,19 @@ def drain(name):
     finally:
         martlet("machine", "uncordon", name)
     if name == home:
-        assert_names_the_volume(preview)
-        assert_names_the_volume(done)
-    assert_data_is_only_on(home)
+        assert_names_the_volume(preview, shop)
+        assert_names_the_volume(done, shop)
+    assert_data_is_only_on(home, shop)
 
 
-def crash_database_machine(seconds):
+def crash_database_machine(seconds, shop=UNITS):
     """The machine stays off for this long after the cluster has noticed its loss."""
-    home = database_machine()
+    home = database_machine(shop)
 
     def is_offline():
         return any(row["machine"] == home and not row["there"] for row in query("machine", "list") or [])
 
-    with surviving(f"crash of {home}, the database's machine"):
+    with surviving(f"crash of {home}, the database's machine", shop):
         rig("crash", home)
         try:
             lost_at = time.monotonic()
@@ -81,7 +98,7 @@ def crash_database_machine(seconds):
             assert_database_stays_down(lost_at, seconds)
         finally:
             rig("start", home)
-    assert_data_is_only_on(home)
+    assert_data_is_only_on(home, shop)
 
 
 def break_database(seconds):
@@ -99,16 +116,44 @@ def break_database(seconds):
     assert_data_is_only_on(home)
 
 
-def roll_out(names):
+def roll_out(names, shop=UNITS):
     """Updates these machines, among them the database's, to version 2 of the image."""
-    home = database_machine()
+    home = database_machine(shop)
     arguments = [bundle("2"), *(f"--skip={name}" for name in machines() if name not in names)]
-    with surviving(f"OS rollout to {', '.join(names)}"):
+    with surviving(f"OS rollout to {', '.join(names)}", shop):
         plan = martlet("update", "plan", *arguments)
         martlet("update", "rollout", *arguments, "--soak", "10s", "--yes", "--timeout", "10m")
-    assert_names_the_volume(plan)
+    assert_names_the_volume(plan, shop)
     assert {row["machine"] for row in query("machine", "list") if row["version"] == "2"} == set(names)
-    assert_data_is_only_on(home)
+    assert_data_is_only_on(home, shop)
+
+
+def roll_out_broken_release(canary, shop):
+    """A release on which only the web tier fails must go back from its first canary, which has no database.
+
+    Requests through the canary do not count: they can fail when it reboots, on any release.
+    """
+    drop_in = f"/etc/systemd/system/{shop.unit('web@')}.d/fault.conf"
+    for name in machines():
+        write(name, FAULT_SCRIPT, FAULT)
+        write(name, drop_in, f"[Service]\nExecStartPre=/bin/sh {FAULT_SCRIPT}\n")
+    before, began = boot_ids(), time.monotonic()
+    try:
+        with surviving("a release that breaks the web tier", shop):
+            done = martlet("update", "rollout", bundle("2"), "--soak", "10s", "--yes", "--timeout", "10m", code=None)
+            print(done.stdout + done.stderr, flush=True)
+    finally:
+        for name in machines():
+            sh(name, f"rm {drop_in} {FAULT_SCRIPT}; systemctl daemon-reload")
+    assert done.returncode == 1 and "rolled back" in done.stderr, done.stderr
+    # The plan on standard output names instances too.
+    assert re.search(r"web@\d+\.service", done.stderr), done.stderr
+    assert FAULT_MESSAGE in done.stdout + done.stderr
+    assert [name for name, boot in boot_ids().items() if boot != before[name]] == [canary]
+    assert {row["version"] for row in query("machine", "list")} == {"1"}
+    address = machines()[canary]
+    failed = [entry for entry in LEDGER.entries(began) if entry.error and entry.address != address]
+    assert not failed, f"{len(failed)} requests failed, first {failed[:5]}"
 
 
 def stop_cluster(verb):

@@ -15,22 +15,23 @@ import sys
 import time
 
 import acme
-from application import LEDGER, SOURCE, machines
+from application import LEDGER, RECOVERY_LIMIT, SOURCE, Deployment, machines
 from image_archives import builder_environment
 from nodes import rig, until
 from releases import FOLDER, bundle, cluster, martlet, query
 
 DOMAIN = "shop.test"
 PROJECT = FOLDER / "project"
+FILE = PROJECT / "compose.yaml"
 
 
 def compose(*words, code=0):
-    return martlet("compose", "-f", PROJECT / "compose.yaml", *words, code=code)
+    return martlet("compose", "-f", FILE, *words, code=code)
 
 
 def services():
     """The rows of `compose ps` by service."""
-    answer = until("the project is listed", lambda: query("compose", "ps", "--file", PROJECT / "compose.yaml"))
+    answer = until("the project is listed", lambda: query("compose", "ps", "--file", FILE))
     return {row["service"]: row for row in answer["services"]}
 
 
@@ -84,11 +85,11 @@ class Site:
     code: str
     greeting: str
 
-    def boot(self):
+    def boot(self, settings=()):
         shutil.copytree(self.source, PROJECT, ignore=shutil.ignore_patterns("base", "__pycache__"))
         subprocess.run([self.source / "prepare", PROJECT], check=True)
         (PROJECT / ".env").write_text(f"DOMAIN={DOMAIN}\n")
-        cluster(3, workers=1)
+        cluster(3, workers=1, settings=settings)
         os.environ.update(builder_environment())
         acme.start()
 
@@ -157,3 +158,16 @@ class Site:
     def await_health(self):
         good = {"healthy", "scheduled", "succeeded"}
         until("the services are healthy", lambda: {row["state"] for row in services().values()} <= good)
+
+
+def await_shop():
+    def is_complete():
+        healthy = {name: row["healthy"] for name, row in services().items() if name != "report"}
+        return healthy == {"db": 1, "cache": 1, "web": 3}
+
+    until("every replica is healthy", is_complete, RECOVERY_LIMIT)
+
+
+# The sample application, for the steps above and for those of application_faults.py.
+SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
+DEPLOYED = Deployment("shop:", "shop_pgdata", "localhost/shop-web", [], lambda path: json.loads(get(path)), await_shop)

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 import health_watch as watch
-from application import SOURCE, await_services, machine_of
+from application import SOURCE, UNITS, machine_of
 from container_images import REGISTRY, save
 from nodes import ROOT, node, rig, rig_command, until, write
 from releases import FOLDER, bundle, martlet, query, sh
@@ -55,7 +55,7 @@ def effect(name, words):
     return Fault(name, words, nothing, nothing)
 
 
-def applications():
+def applications(shop=UNITS):
     def break_update():
         text = LISTENER.format(8102) + "[X-Martlet]\nUpdate=deadline=3s healthy=0s\n"
         martlet("unit", "start", save("stuck.service", text))
@@ -66,6 +66,8 @@ def applications():
     job = CONTAINER + 'Exec=sh -c "exit 3"\n[X-Martlet]\nJob=yes\nRetry=0\n'
     never = IDLE + "[X-Service]\nPort=8100\nDrain=0\n"
     pair = LISTENER.format(8101) + "Minimum=2\n"
+    web = shop.unit("web@1")
+    signals = [f"systemctl kill --signal={signal} {web}" for signal in ("STOP", "CONT")]
     return [
         Fault("update/stuck.service", "stopped", break_update, lambda: martlet("unit", "destroy", "--yes", "stuck")),
         unit_fault("unit/crash.service", "exited with status 7", "crash.container", crash),
@@ -78,12 +80,8 @@ def applications():
         unit_fault("service/pair", "needs 2", "pair.service", pair),
         unit_fault("unit/never.service", "has not become healthy", "never.service", never),
         effect("service/never", "no healthy instance"),
-        shell_fault("unit/web@1.service", "is unhealthy", machine_of("web@1.service"), *signal_web("STOP", "CONT")),
+        shell_fault(f"unit/{web}", "is unhealthy", machine_of(web), *signals),
     ]
-
-
-def signal_web(*signals):
-    return [f"systemctl kill --signal={signal} web@1.service" for signal in signals]
 
 
 def copy_in(machine, source, path):
@@ -217,7 +215,7 @@ def rollout():
     return [Fault("rollout", "has halted", begin, lambda: martlet("update", "abort"))]
 
 
-def inject(faults, limit=None, meanwhile=nothing):
+def inject(faults, limit=None, meanwhile=None, shop=UNITS):
     """Runs one round. `limit` is the most seconds that a problem may take to appear, and to be cleared."""
 
     def run(steps):
@@ -232,7 +230,8 @@ def inject(faults, limit=None, meanwhile=nothing):
     began = run((fault.id, fault.begin) for fault in faults)
     try:
         named = watch.await_all("named", began, lambda key, found: words[key] in found.get(key, ""), TIMEOUT)
-        meanwhile()
+        if meanwhile:
+            meanwhile(shop)
     finally:
         ended = run((fault.id, fault.end) for fault in reversed(faults))
     cleared = watch.await_all("cleared", ended, lambda key, found: key not in found, TIMEOUT)
@@ -241,39 +240,40 @@ def inject(faults, limit=None, meanwhile=nothing):
         told = [(notice["status"], notice["severity"]) for notice in watch.notices()[known:] if notice["id"] == name]
         assert len(told) == len(set(told)) and [status for status, _ in told].count("resolved") == 1, (name, told)
     assert not limit or max(*named.values(), *cleared.values()) <= limit, f"it took more than {limit} s"
-    await_services()
+    shop.await_services()
 
 
-def assert_displays_agree():
+def assert_displays_agree(shop):
     """During the round `applications`."""
     status, top = martlet("status").stdout, martlet("top", "--once").stdout
     assert "is healthy" not in status and "errors and" in status.split("\n")[0], status
     assert "error: unit 'crash.service'" in status and "error: unit 'crash.service'" in top, status + top
     rows = {row["name"]: row for row in query("ps")}
-    assert (rows["web@.service"]["healthy"], rows["web@.service"]["desired"]) == (2, 3), rows["web@.service"]
-    assert rows["web@.service"]["image"].endswith("shop/web:1") and rows["dump.service"]["state"] == "failed"
-    assert rows["report.service"]["next_run"].endswith("T03:00:00Z") and rows["dump.service"]["last_run"]
+    web = rows[shop.unit("web@")]
+    assert (web["healthy"], web["desired"], web["image"].partition("@")[0]) == (2, 3, shop.web_image), web
+    assert rows["dump.service"]["state"] == "failed"
+    assert rows[shop.unit("report")]["next_run"].endswith("T03:00:00Z") and rows["dump.service"]["last_run"]
     until("it is explained", lambda: "crash loop" in martlet("unit", "why", "crash").stdout)
     until("the ban is explained", lambda: "banned from" in martlet("unit", "why", "secret").stdout)
     browser = watch.start()
-    browser.click("web@.service", "table")
+    browser.click(shop.unit("web@"), "table")
     browser.sees("is unhealthy", ".banner")
-    browser.sees("web@3.service", "table")
+    browser.sees(shop.unit("web@3"), "table")
     browser.resize(360, 800)
     browser.click("Units", "nav")
-    browser.sees("proxy.service", "table")
+    browser.sees(shop.unit("db"), "table")
     assert browser.run("return [...document.querySelectorAll('td .name')].every(e => e.getClientRects().length == 1)")
     browser.resize(1280, 900)
     browser.click("Overview", "nav")
 
 
-def assert_metrics_are_valid():
+def assert_metrics_are_valid(shop):
     """During the round `machines`. Each of Martlet's metrics that an alert rule names must exist."""
     pages = {port: sh("n3", f"curl -fs http://127.0.0.1:{port}/metrics") + "\n" for port in (4403, 4404, 4405)}
     for port in (4404, 4405):
         subprocess.run(["promtool", "check", "metrics"], input=pages[port], text=True, check=True)
     assert 'martlet_problem{id="disk/n2/var/lib/a\\"<i>",kind="disk-filling"' in pages[4405], pages[4405]
-    assert 'martlet_application_healthy_instances{application="web@.service"} 3' in pages[4405]
+    assert f'martlet_application_healthy_instances{{application="{shop.unit("web@")}"}} 3' in pages[4405]
     rules = (ROOT / "services" / "prometheus" / "alerts.yml").read_text()
     missing = [name for name in re.findall(r"\b(?:martlet|etcd)_\w+", rules) if name not in "".join(pages.values())]
     assert not missing, missing

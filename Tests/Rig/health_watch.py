@@ -33,6 +33,12 @@ def start():
     return browser
 
 
+def stop():
+    """Closes the browser, which would go on asking for its page."""
+    atexit.unregister(start().close)
+    start().close()
+
+
 def notices():
     lines = WEBHOOK.read_text().split("\n")[:-1]
     return [notice for line in lines for notice in json.loads(line)["problems"]]

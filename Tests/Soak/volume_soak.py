@@ -7,15 +7,14 @@ import time
 
 import acme
 import disasters
-from application import LEDGER, SOURCE, machines
+from application import LEDGER, machines
 from backup_bucket import BUCKET, KEY_ID, SECRET, minio
-from compose_site import DOMAIN, PROJECT, Site, await_rows, compose, get, serving
+from compose_site import SHOP, await_rows, get, serving
+from data_faults import NAME, VOLUME, add_standby, certificate
 from image_nodes import main, node, rig, until
 from releases import FOLDER, bundle, martlet, query, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, rows, states
 
-SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
-VOLUME, NAME = "shop_pgdata", "shop:shop_pgdata"
 NODES = ["n1", "n2", "n3", "n4"]
 SEED = int(os.environ.get("MARTLET_SOAK_SEED") or time.time())
 PHASES = ["preparing", "copying to", "stopping", "copying the rest", "switching", "waiting for the units"]
@@ -82,10 +81,8 @@ def check_copy(row, image):
 
 
 def test_twenty_standby_copies_start_and_pass_amcheck():
-    file = PROJECT / "compose.yaml"
-    file.write_text(file.read_text().replace("\n  pgdata:\n", "\n  pgdata: {x-martlet: {standby: 5s}}\n"))
+    add_standby("5s")
     with serving("a switch to the standby", may_fail=True):
-        compose("up", "--no-build")
         # The standby copy is then on a machine that has the image.
         martlet("volume", "move", NAME, next_standby(VOLUME)["machine"])
     image = sh(home(VOLUME), f"podman ps --filter volume={VOLUME} --format '{{{{.ImageID}}}}'")
@@ -107,10 +104,6 @@ def test_the_database_switches_before_its_machine_reboots():
     assert "switches to its standby copy" in martlet("update", "plan", bundle("2")).stdout
     SHOP.roll_out()
     assert moves() > before
-
-
-def certificate():
-    return acme.curl(f"https://{DOMAIN}/", "10.99.0.1", "--output", "/dev/null", "--write-out", "%{certs}").stdout
 
 
 def test_the_site_returns_from_the_bucket_after_all_machines_are_destroyed():

@@ -1,20 +1,35 @@
-"""The sample application as one Compose file, from a fresh cluster to an HTTPS site. The tests run in order."""
+"""The main promises, on one cluster: the sample application from its Compose file to its return from a backup.
+
+A client adds rows throughout, and each step compares its ledger with the database. The steps run in order.
+Those that are marked @thorough run only with MARTLET_ALL=1, which `compose/check --all` sets.
+"""
 
 import concurrent.futures
 import contextlib
 import json
+import os
 import subprocess
 import threading
 
 import acme
-from application import LEDGER, SOURCE, machines
-from compose_site import DOMAIN, PROJECT, Site, compose, edited, get, services, serving
-from dashboard_pages import browser, picture, serve
-from image_nodes import main, node, slow, until
+import application
+import application_faults
+import data_faults
+import health_faults
+import health_watch
+from application import LEDGER, machines
+from application_faults import database_machine
+from compose_site import DEPLOYED, DOMAIN, FILE, SHOP, compose, edited, services, serving
+from container_images import serve_registry
+from image_nodes import main, until
 from releases import FOLDER, command, martlet, query, sh
 
-SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
-FILE = PROJECT / "compose.yaml"
+WORKER = "n4"
+
+
+def thorough(test):
+    """No step of the quick journey may depend on this one."""
+    return test if os.environ.get("MARTLET_ALL") else None
 
 
 def started(service):
@@ -58,20 +73,24 @@ def test_one_command_makes_it_an_https_site():
     until("rows reach the cache", lambda: any(entry.used_cache for entry in LEDGER.entries()))
 
 
+@thorough
 def test_an_unchanged_project_changes_nothing():
     assert "nothing to change" in compose("up", "--no-build").stdout
 
 
+@thorough
 def test_exec_and_logs_reach_the_services():
     assert compose("exec", "db", "psql", "-tAc", "SELECT 6 * 7").stdout == "42\n"
     compose("exec", "--index", "3", "web", "sh", "-c", "exit 7", code=7)
     assert "ready to accept connections" in compose("logs", "db").stdout
 
 
+@thorough
 def test_another_project_cannot_claim_its_domain():
     assert "cannot have the domain" in compose("-p", "other", "up", code=1).stderr
 
 
+@thorough
 def test_a_volume_of_a_built_image_that_is_not_kept_gets_a_warning():
     build = {"dockerfile_inline": "FROM scratch\nVOLUME /kept/ /lost\n"}
     file = FOLDER / "notes.yaml"
@@ -81,6 +100,7 @@ def test_a_volume_of_a_built_image_that_is_not_kept_gets_a_warning():
     assert len(warnings) == 1 and "'/lost'" in warnings[0], warnings
 
 
+@thorough
 def test_a_new_version_replaces_only_what_has_changed():
     database, hardware = started("db"), mac_address()
     with slow_requests():
@@ -95,6 +115,7 @@ def test_a_broken_version_takes_the_whole_project_back():
     assert "extra" not in services()
 
 
+@thorough
 def test_a_mistyped_image_does_not_restart_the_database():
     question = ("exec", "db", "psql", "-tAc", "SELECT pg_postmaster_start_time()")
     before = compose(*question).stdout
@@ -104,18 +125,14 @@ def test_a_mistyped_image_does_not_restart_the_database():
     assert compose(*question).stdout == before
 
 
-@slow
-def test_a_passing_healthcheck_does_not_hide_a_wrong_port():
-    with serving("a wrong port"), edited(FILE, "expose: [8080]", "expose: [8081]"):
-        assert "nothing listens on the domain's port 8081" in compose("up", code=1).stderr
-
-
+@thorough
 def test_the_database_does_not_start_empty_without_an_order():
     with edited(FILE, "pgdata", "other"):
         refused = subprocess.run(command("compose", "up", "-f", FILE), input="", capture_output=True, text=True)
     assert refused.returncode == 2 and "'db' without its volume 'shop_pgdata'" in refused.stderr, refused
 
 
+@thorough
 def test_a_certificate_is_renewed():
     SHOP.renew_certificate()
 
@@ -124,34 +141,62 @@ def test_a_crash_of_an_ingress_machine():
     SHOP.crash_ingress_machine()
 
 
-@slow
-def test_a_deployment_outlives_its_command_and_the_schedulers():
-    with serving("an unattended deployment"), edited(FILE, "CACHE_HOST: cache", "CACHE_HOST: cache\n      A: b"):
-        compose("up", "--no-block")
-        for name in ("n1", "n2", "n3"):
-            node(name, "systemctl", "restart", "martlet-scheduler")
-        until("it is deployed", lambda: query("compose", "ps", "-p", "shop")["phase"] == "deployed")
-    assert [compose("exec", "--index", index, "web", "sh", "-c", "echo $A").stdout for index in "123"] == ["b\n"] * 3
+@thorough
+def test_the_nightly_job_counts_every_row():
+    application.run_report(DEPLOYED)
+    application.verify(shop=DEPLOYED)
 
 
-@slow
-def test_an_os_rollout_as_the_dashboard_shows_it():
-    browser().open(serve())
-    SHOP.roll_out()
-    for text in ("The cluster is healthy", "shop:web@.service", "3 of 3"):
-        browser().sees(text)
-    picture("dashboard")
+def test_the_database_moves():
+    """It ends on a member, and not on the operator's first endpoint."""
+    data_faults.move("n3" if database_machine(DEPLOYED) != "n3" else "n2")
 
 
-@slow
-def test_the_data_outlives_the_project():
-    with serving("down and up", may_fail=True):
-        assert "kept 'shop_pgdata'" in compose("down").stdout
-        assert json.loads(martlet("unit", "list", "--json").stdout) == []
-        compose("up")
-    assert get("/rows") != "[]"
+@thorough
+def test_a_crash_of_the_databases_machine():
+    application_faults.crash_database_machine(5, DEPLOYED)
 
 
+@thorough
+def test_a_drain_of_the_databases_machine():
+    application_faults.drain(database_machine(DEPLOYED), DEPLOYED)
+
+
+def test_a_release_that_breaks_the_application_stops_at_the_canary():
+    application_faults.roll_out_broken_release(WORKER, DEPLOYED)
+
+
+@thorough
+def test_the_same_release_reaches_the_databases_machine_without_the_fault():
+    with health_watch.no_errors():
+        application_faults.roll_out([database_machine(DEPLOYED)], DEPLOYED)
+
+
+@thorough
+def test_faults_of_applications_are_reported():
+    serve_registry()
+    faults = health_faults.applications(DEPLOYED)
+    health_faults.inject(faults, meanwhile=health_faults.assert_displays_agree, shop=DEPLOYED)
+
+
+@thorough
+def test_faults_of_machines_are_reported():
+    health_faults.inject(health_faults.machines(), meanwhile=health_faults.assert_metrics_are_valid, shop=DEPLOYED)
+    health_watch.stop()
+
+
+def test_a_promotion_is_fenced():
+    # The worker gets no copy of the database, because the next step is to lose them all.
+    martlet("machine", "cordon", WORKER)
+    data_faults.add_standby("10s promote=10m pause=1m")
+    data_faults.cut_off_database()
+
+
+def test_the_site_returns_from_its_backups_after_all_members_are_lost():
+    data_faults.lose_all_members()
+
+
+@thorough
 def test_volumes_are_deleted_only_on_request():
     assert len(holders()) == 1
     refused = subprocess.run(command("compose", "down", "-p", "shop", "-v"), input=b"", capture_output=True)
@@ -161,4 +206,4 @@ def test_volumes_are_deleted_only_on_request():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), SHOP.boot)
+    main(__doc__, globals(), lambda: SHOP.boot(application.SETTINGS))
