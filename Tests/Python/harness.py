@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -18,6 +19,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 120
 PAUSES = (0.02, 0.04, 0.08, 0.16, 0.25)
 IS_SOAK = bool(os.environ.get("MARTLET_SOAK"))
+# The file in which compose/parts/stages/lanes.sh collects the figures of a test file.
+COUNTS = os.environ.get("MARTLET_COUNTS")
+# The CLI as a word of a command line, or as a command of a shell script.
+CLI = re.compile(r"^(/\S*/)?martlet$|(^|[;|&] *|exec )martlet [-a-z\"]")
 
 Answer = TypeVar("Answer")
 Test = Callable[..., object]
@@ -27,6 +32,22 @@ Errors = tuple[type[Exception], ...]
 def built_programs() -> pathlib.Path:
     """The folder that MARTLET_BINARIES names, or else that of the newest build."""
     return pathlib.Path(subprocess.check_output([ROOT / "compose/parts/shell/find-binaries"], text=True).rstrip("\n"))
+
+
+def count(what: str, number: int = 1) -> None:
+    if COUNTS:
+        with contextlib.suppress(OSError), open(COUNTS, "a") as file:
+            print(what, number, file=file)
+
+
+def count_cli_calls(event: str, arguments: tuple[Any, ...]) -> None:
+    """An audit hook, which sees every process that a test starts."""
+    if event == "subprocess.Popen" and any(CLI.search(str(word)) for word in arguments[1]):
+        count("calls")
+
+
+if COUNTS:
+    sys.addaudithook(count_cli_calls)
 
 
 class Timeout(AssertionError):

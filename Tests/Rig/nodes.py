@@ -12,7 +12,7 @@ import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 from harness import IS_SOAK, PATIENCE, ROOT, collect, run_tests, select, slow, throughout, until  # noqa: E402, F401
-from harness import built_programs  # noqa: E402, F401
+from harness import built_programs, count  # noqa: E402, F401
 from rig_commands import RIG, rig_command, rig_folder  # noqa: E402, F401
 
 NODES = ["n1", "n2", "n3"]
@@ -33,6 +33,8 @@ TimeoutAbortSec=2s
 
 
 def rig(*words, check=True, stdin=None):
+    if words[0] in ("up", "add"):
+        count("nodes", int(words[1]) if words[0] == "up" else 1)
     done = subprocess.run(rig_command(*words), input=stdin, capture_output=True, text=True)
     if check and done.returncode != 0:
         raise AssertionError(f"rig {' '.join(words)}: code {done.returncode}: {done.stderr.strip()}")

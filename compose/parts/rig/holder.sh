@@ -80,8 +80,25 @@ make_cgroup() {
     done
 }
 
+# No node's name begins with a dot.
+meter() {
+    local group
+    [[ ${1:-} =~ ^[1-9][0-9]*$ ]] || misuse "'meter' needs a process id. Run 'compose/rig --help'."
+    group=$(rig_cgroup)
+    [[ -n $group ]] || skip "there is no writable cgroup2 hierarchy under /sys/fs/cgroup."
+    mkdir -p "$group/.metered"
+    echo "$1" >"$group/.metered/cgroup.procs" || fail "cannot move process $1 into '$group'."
+}
+
+# A cgroup keeps the time of the cgroups that were removed from it.
+cpu() {
+    local microseconds=0
+    read -r _ microseconds 2>/dev/null <"$(rig_cgroup)/cpu.stat" || true
+    echo $((microseconds / 1000))
+}
+
 down() {
-    local pid group limit
+    local pid group limit node
     [[ -e $rig/holder.log || -e $rig/mode || -z $(ls -A "$rig" 2>/dev/null) ]] ||
         fail "'$rig' holds files that are not a rig's. Set MARTLET_RIG to a new folder."
     # The holder ends only after the kernel has unmounted every node's file systems.
@@ -92,7 +109,11 @@ down() {
     fi
     group=$(rig_cgroup)
     if [[ -n $group && -d $group ]]; then
-        wait_until "$limit" remove_cgroup "$group" || say "rig: '$group' is still in use"
+        for node in "$group"/*/; do
+            wait_until "$limit" remove_cgroup "$node" || say "rig: '$node' is still in use"
+        done
+        # It stays while a metered process runs.
+        remove_cgroup "$group" || true
     fi
     [[ -d $rig ]] || return 0
     detach_slots

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# Runs a stage's test files side by side, the longest first. Needs stage.sh.
+# Runs a stage's test files side by side, the dearest first. Needs stage.sh.
 # Each file's whole output is in the stage's log, and in a file of its own in $work.
+# $work/costs gets a line "CPU_SECONDS PATH" for each file, which is what compose/costs.txt lists.
 
 lanes=${MARTLET_LANES:-4}
 # Seconds after which a file is taken to hang.
 readonly file_limit=1500
-readonly longest_first=$root/compose/parts/stages/longest-first.txt
 declare -A queued=()
 
 # queue FILE COMMAND …
@@ -15,17 +15,20 @@ queue() {
     queued[$file]=${*@Q}
 }
 
-# A file that is not in the list may be long too, so those come first.
+# A file that compose/costs.txt does not list may be dear too, so those come first.
 queued_files() {
-    printf '%s\n' "${!queued[@]}" | sort | grep -vxFf "$longest_first" || true
-    printf '%s\n' "${!queued[@]}" | grep -xFf - "$longest_first" || true
+    printf '%s\n' "${!queued[@]}" |
+        awk 'NR == FNR { if (!/^#/) cost[$3] = $2; next } { print ($1 in cost ? cost[$1] : 1000000), $1 }' \
+            "$root/compose/costs.txt" - | LC_ALL=C sort -k 1,1nr -k 2 | cut -d ' ' -f 2
 }
 
-# A wrapper for run_lanes: the file has a rig of its own.
+# A wrapper for run_lanes: the file has a rig of its own, whose CPU time is counted with the file's.
 on_own_rig() {
-    local code=0
+    local code=0 before
     local -x MARTLET_RIG=$state/check-rig-$lane
-    "$@" || code=$?
+    before=$("$root/compose/rig" cpu)
+    ("$root/compose/rig" meter "$BASHPID" && exec "$@") || code=$?
+    echo "cpu $(($("$root/compose/rig" cpu) - before))" >>"$MARTLET_COUNTS"
     "$root/compose/rig" down
     return "$code"
 }
@@ -44,7 +47,10 @@ in_own_network() {
 
 # run_file FILE WRAPPER
 run_file() {
-    local file=$1 log=$work/${1##*/}.log code=0 command TIMEFORMAT="%0R %0U %0S" wall user system
+    local file=$1 log=$work/${1##*/}.log code=0 command TIMEFORMAT="%0R %1U %1S" wall user system
+    # It gets lines "WHAT NUMBER": CLI calls and nodes from the harness, and milliseconds of CPU from a wrapper.
+    local -x MARTLET_COUNTS=$log.counts
+    : >"$MARTLET_COUNTS"
     eval "command=(${queued[$file]})"
     # A lane is a background job, and would pass on that it ignores SIGINT.
     { time "$2" env --default-signal=INT,QUIT timeout --foreground --kill-after 10 "$file_limit" "${command[@]}" \
@@ -58,8 +64,18 @@ run_file() {
     fi
     sed -nE "s,^ok +,passed 1 $file: ,p; s,^FAILED +,failed 1 $file: ,p; s,^skipped +,skipped 1 $file: ,p" \
         "$log" >>"$tally_file"
-    printf '%4d s %4d s  %s\n' "$wall" $((user + system)) "$file" >>"$work/times"
+    awk -v wall="$wall" -v user="$user" -v kernel="$system" -v file="$file" '{ n[$1] += $2 } END {
+        cpu = "cpu" in n ? n["cpu"] / 1000 : user + kernel
+        printf "%6d %6.0f %6d %6d  %s\n", wall, cpu, n["nodes"], n["calls"], file }' "$MARTLET_COUNTS" >>"$work/times"
     flock "$work/times" sed "1i == $file, $wall s" "$log"
+}
+
+print_costs() {
+    echo "== each file's seconds, its CPU seconds with those of its nodes, the nodes that it made, and its CLI calls"
+    printf '%6s %6s %6s %6s\n' wall CPU nodes calls
+    sort -k 2,2nr "$work/times" | awk -v costs="$work/costs" '
+        { print; print $2, $5 >costs; for (i = 1; i <= 4; i++) sum[i] += $i }
+        END { printf "%6d %6d %6d %6d  in all\n", sum[1], sum[2], sum[3], sum[4] }'
 }
 
 # run_lanes WRAPPER: runs all queued files; fails if one of them has failed.
@@ -73,8 +89,7 @@ run_lanes() {
         processes+=($!)
     done
     wait "${processes[@]}"
-    echo "== each file's wall time, and its CPU time outside of the rig's nodes"
-    sort -rn "$work/times"
+    print_costs
     (($(wc -l <"$work/times") == ${#queued[@]})) || fail "a lane ended before its files had run."
     ! grep -q '^FAILED ' "$work"/*.log
 }
