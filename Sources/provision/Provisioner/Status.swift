@@ -21,20 +21,19 @@ extension Provisioner {
     /// As `martlet provision status --json` prints it.
     package func status() throws(Diagnostic) -> JSON {
         let (state, history) = (try lastRun(), try generations())
-        let join = try joinState().map {
-            JSON.object([
-                .init("state", .string($0.state)),
-                .init("message", $0.message.map(JSON.string) ?? .null),
-            ])
+        func text(_ value: String?) -> JSON { value.map(JSON.string) ?? .null }
+        let join: JSON? = try joinState().map {
+            .object([.init("state", .string($0.state)), .init("message", text($0.message))])
         }
+        let messages: [JSON] = state?.diagnostics.map(\.json) ?? []
         return .object([
-            .init("source", state.map { .string($0.source) } ?? .null),
-            .init("time", state.map { .string($0.time) } ?? .null),
+            .init("source", text(state?.source)),
+            .init("time", text(state?.time)),
             .init("result", .string(state?.result.rawValue ?? "none")),
-            .init("messages", .array(state?.diagnostics.map(\.json) ?? [])),
+            .init("messages", .array(messages)),
             .init("join", join ?? .null),
             .init("generation", .integer(Int64(history.current))),
-            .init("digest", (history.current == 0 ? nil : digest).map(JSON.string) ?? .null),
+            .init("digest", history.current == 0 ? .null : text(digest)),
             .init("trial", .bool(history.fallback != nil)),
             .init("generations", history.json["generations"] ?? .array([])),
         ])
