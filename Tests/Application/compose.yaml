@@ -15,6 +15,7 @@ services:
     healthcheck:
       test: wget -qO- http://127.0.0.1:8080/healthz
       interval: 5s
+      timeout: 5s
     deploy:
       replicas: 3
     x-martlet:

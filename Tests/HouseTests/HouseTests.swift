@@ -60,6 +60,17 @@ import Testing
         expectNone(ServiceRule.violations(units: Tree.files("services"), programs: programs))
     }
 
+    @Test func everyTestIsListedAndEachTierKeepsItsBudget() throws {
+        let costs = try #require(Tree.files("compose/costs.txt").first)
+        let stages = Tree.files("compose/checks").map { String($0.name.dropFirst("NN-".count)) }
+        let tests = CostRule.tests(among: Tree.tests)
+        #expect(tests.isSuperset(of: ["Tests/HouseTests", "Tests/Rig/journey.py"]))
+        expectNone(
+            CostRule.violations(costs, stages: Set(stages), tests: tests) {
+                !Tree.paths(below: $0).isEmpty
+            })
+    }
+
     @Test func theTopHoldsOnlyWhatBelongsThere() {
         // What git passes over here, and what it does in this clone alone.
         let lists = Tree.files(".gitignore", ".git/info/exclude")

@@ -48,6 +48,23 @@ import Testing
         #expect(ScenarioRule.violations(page, tests: tests).count == count)
     }
 
+    @Test(
+        arguments: [
+            ("# Costs.\nquick 5 build\nall 7 Tests/a.py rig\n", 0),
+            ("all 7 Tests/a.py rig", 1), ("quick 5 build\nall 7 rig", 1),
+            ("quick 5 build\nall 7 Tests/a.py rig\nall 1 Tests/gone.py rig", 1),
+            ("quick 5 build\nall 7 Tests/a.py rig\nall 1 gone", 1),
+            ("quick 5 build\nall 7 Tests/a.py rig\nslow 1 rig", 1),
+            ("quick \(CostRule.budgets.quick + 1) build\nall 0 Tests/a.py rig", 1),
+            ("quick 1 build\nall \(CostRule.budgets.all) Tests/a.py rig", 1),
+        ] as [(String, Int)])
+    func costs(text: String, count: Int) {
+        let found = CostRule.violations(
+            file("costs.txt", text), stages: ["build", "rig"], tests: ["Tests/a.py"]
+        ) { $0 == "Tests/a.py" }
+        #expect(found.count == count)
+    }
+
     @Test func targetsOutsideTheManifest() {
         let strange = [file("Sources/base/Helpers/Helpers.swift", "")]
         #expect(ImportRule.violations(strange, manifest: Manifest(Tree.package)).count == 1)

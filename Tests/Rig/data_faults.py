@@ -42,7 +42,7 @@ def move(target):
 def add_standby(options):
     FILE.write_text(FILE.read_text().replace("\n  pgdata:\n", f"\n  pgdata: {{x-martlet: {{standby: {options}}}}}\n"))
     with serving("a standby copy is added", may_fail=True):
-        compose("up", "--no-build")
+        compose("up", "--no-build", "db")
 
 
 def cut_off_database():

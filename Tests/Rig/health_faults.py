@@ -67,7 +67,9 @@ def applications(shop=UNITS):
     never = IDLE + "[X-Service]\nPort=8100\nDrain=0\n"
     pair = LISTENER.format(8101) + "Minimum=2\n"
     web = shop.unit("web@1")
-    signals = [f"systemctl kill --signal={signal} {web}" for signal in ("STOP", "CONT")]
+    # The unit's other processes go on, because one of them may run its health check.
+    server = f"$(podman inspect --format {{{{.State.Pid}}}} $(podman ps -q --filter label=PODMAN_SYSTEMD_UNIT={web}))"
+    signals = [f"kill -{signal} {server}" for signal in ("STOP", "CONT")]
     return [
         Fault("update/stuck.service", "stopped", break_update, lambda: martlet("unit", "destroy", "--yes", "stuck")),
         unit_fault("unit/crash.service", "exited with status 7", "crash.container", crash),

@@ -49,8 +49,7 @@ find_binaries() {
 
 is_debug_build() { [[ $(realpath -m "$1") == */debug ]]; }
 
-# swift_build WHAT OPTION …: runs `swift build`, and shows its progress on stderr, or on the descriptor
-# MARTLET_PROGRESS.
+# swift_build WHAT OPTION …: runs `swift build`, and shows its progress on stderr.
 swift_build() {
     local what=$1 log=$state/build.log start
     shift
@@ -59,20 +58,21 @@ swift_build() {
     find_swift
     start=$(uptime_now)
     say "building $what; the log is '$log'"
-    if ! (cd "$root" && swift build "$@" 2>&1) | tee "$log" | show_progress >&"${MARTLET_PROGRESS:-2}"; then
+    if ! (cd "$root" && swift build "$@" 2>&1) | tee "$log" | show_progress planning >&2; then
         grep -E 'error:' "$log" >&2 || tail -n 20 "$log" >&2
         fail "the build failed. Full log: '$log'."
     fi
     say "built in $(seconds_since "$start")"
 }
 
-# Reads SwiftPM's output. A terminal gets one line that changes, and a log gets a line every 30 seconds.
+# show_progress FIRST-STEP: reads a build's output, in which lines such as "[3/9] Compiling Raft" are steps.
+# A terminal gets one line that changes, and a log gets a line every 30 seconds.
 show_progress() {
-    local line step="planning" start=$SECONDS shown=0 elapsed interval=30 ending='\n'
+    local line step=$1 start=$SECONDS shown=0 elapsed interval=30 ending='\n'
     [[ ! -t 1 ]] || interval=1 ending='\e[K\r'
     # A status above 128 means that the read has timed out.
     while read -r -t 1 line || (($? > 128)); do
-        [[ ! $line =~ ^\[([0-9]+)/([0-9]+)\]\ ((Compiling|Linking)\ [^ ]+) ]] ||
+        [[ ! $line =~ ^\[([0-9]+)/([0-9]+)\]\ ((Compiling|Linking|Downloading|Unpacking|Packing)\ [^ ]+) ]] ||
             step="step ${BASH_REMATCH[1]} of ${BASH_REMATCH[2]}, ${BASH_REMATCH[3],}"
         elapsed=$((SECONDS - start))
         ((elapsed - shown >= interval)) || continue

@@ -10,7 +10,7 @@ hash_files() {
 }
 
 # cached NAME COMMAND...: prints the path of the entry NAME. If it is missing, runs COMMAND as root
-# with the folder to fill as its last argument.
+# with the folder to fill as its last argument, and shows how far it has come.
 cached() (
     local name=$1 entry=$cache/$1
     shift
@@ -22,7 +22,7 @@ cached() (
         require_package_lists
         as_root rm -rf --one-file-system "$entry.new"
         mkdir "$entry.new"
-        as_root "$@" "$entry.new" >"$entry.log" 2>&1 9>&- ||
+        as_root "$@" "$entry.new" 2>&1 9>&- | tee "$entry.log" | show_progress "${name%%-*}" >&2 ||
             fail "cannot build '$name': $(tail -n 1 "$entry.log"). See '$entry.log'."
         mv "$entry.new" "$entry"
     fi

@@ -76,6 +76,9 @@ install_packages() {
         fail "cannot install ${missing[*]}: $(tail -n 1 "$log"). Full log: '$log'."
 }
 
+# The quick tier of the check needs no browser.
+install_test_packages() { install_packages check registry ${MARTLET_ALL:+browser}; }
+
 # Puts a Swift 6 toolchain on PATH or says what to install.
 find_swift() {
     local candidate

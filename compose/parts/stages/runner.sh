@@ -48,7 +48,8 @@ children_cpu() {
 
 # cpu_used PID: a clock for the processor time of the stages that the process runs. Rig nodes and virtual
 # machines are not children of their stage, so a stage that runs alone is charged with the whole machine.
-# One that runs beside others, for which the caller sets $shares_machine, is charged with its own processes.
+# One that runs beside others, for which the caller sets $shares_machine, is charged with its own processes
+# and with what it tallies.
 cpu_used() {
     if [[ -n ${shares_machine:-} ]]; then children_cpu "$1"; else machine_cpu; fi
 }
@@ -60,9 +61,11 @@ begin_run() {
     export MARTLET_RUN=$results/run
     rm -rf "$MARTLET_RUN"
     mkdir -p "$MARTLET_RUN"
+    : >"$MARTLET_RUN/costs"
 }
 
-# run_stage FILE [WRAPPER …]: runs a stage, prints its line, and leaves its counts in $MARTLET_RUN.
+# run_stage FILE [WRAPPER …]: runs a stage, prints its line, and leaves its counts and costs in $MARTLET_RUN.
+# The caller may define `before_stage FILE` and `after_stage FILE`.
 run_stage() {
     local file=$1 name start cpu code=0 verdict shell=$BASHPID
     shift
@@ -72,13 +75,20 @@ run_stage() {
     rm -rf "$MARTLET_STAGE"
     mkdir -p "$MARTLET_STAGE"
     : >"$MARTLET_TALLY"
+    ! have before_stage || before_stage "$file"
     start=$(uptime_now) cpu=$(cpu_used "$shell")
     "$@" "$file" </dev/null >"$log" 2>&1 || code=$?
-    cpu=$(($(cpu_used "$shell") - cpu + $(awk '$1 == "cpu" { n += $2 } END { print n + 0 }' "$MARTLET_TALLY")))
+    cpu=$(($(cpu_used "$shell") - cpu))
+    [[ -z ${shares_machine:-} ]] || cpu=$(awk -v n="$cpu" '$1 == "cpu" { n += $2 } END { print n }' "$MARTLET_TALLY")
+    echo "$cpu" >"$MARTLET_RUN/$name.cpu"
+    { echo "$cpu $name" && cat "$MARTLET_STAGE/costs" 2>/dev/null || true; } >>"$MARTLET_RUN/costs"
     count_stage "$code" "$log" | forbid_skips >"$counts"
     verdict=$(printf '%-14s %-34s %9s, %5d s of CPU' "$name" "$(sum "$counts")" "$(seconds_since "$start")" "$cpu")
     stage_passed "$file" || verdict+=$'\n'$(failure_lines "$log" | sed 's/^/    /')
+    # On a terminal, this replaces the line of the progress.
+    [[ ! -t 1 ]] || printf '\e[K'
     printf '%s\n' "$verdict"
+    ! have after_stage || after_stage "$file"
 }
 
 # Prints the lines around the first failures of a log, and its end.
