@@ -10,10 +10,10 @@ Tests/Compatibility/COMMIT/machine.tar.xz. Its keys and tokens belong to no othe
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 from image_nodes import node, rig, write
 from nodes import rig_folder
+from released_disks import FIXTURES, STATE, pack
 from releases import FOLDER, KEY, cluster, martlet, sh, small_bundle
 
 
@@ -39,13 +39,11 @@ def record(path):
     cluster(1)
     fill()
     rig("poweroff", "n1")
-    state = ["-C", rig_folder() / "n1", "state/.state/etc", "state/lib/martlet"]
-    operator = ["-C", FOLDER, "cluster", "release.update", "release.pub"]
-    rig("outside", "tar", "--sparse", "--xattrs", "--numeric-owner", "-cJf", str(path), *map(str, state + operator))
+    pack(path, "-C", rig_folder() / "n1", *STATE, "-C", FOLDER, "cluster", "release.update", "release.pub")
 
 
 if __name__ == "__main__":
     try:
-        record(Path(__file__).resolve().parent / sys.argv[1] / "machine.tar.xz")
+        record(FIXTURES / sys.argv[1] / "machine.tar.xz")
     finally:
         rig("down")

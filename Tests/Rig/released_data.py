@@ -82,16 +82,30 @@ def test_an_encrypted_backup_is_restored():
     restore(f"{FILES}/backups/encrypted", "--decrypt", f"{FILES}/backups/key")
 
 
-def test_f33bf01b_keeps_its_secrets_and_its_unit_with_data_is_adopted():
-    setup("f33bf01b")
+def open_with_secrets_key_and_ledger(commit):
+    setup(commit)
     node("n1", "chown", "-R", "martlet:martlet", f"{FILES}/keys")
     test_the_files_pass_verification()
     test_a_killed_member_has_all_its_data()
     until("the volume is recorded", lambda: sample_data.ledger_machines("n1") == ["n1"])
 
 
+def test_f33bf01b_keeps_its_secrets_and_its_unit_with_data_is_adopted():
+    open_with_secrets_key_and_ledger("f33bf01b")
+
+
 @slow
 def test_the_backups_of_f33bf01b_are_restored():
+    test_a_full_and_an_incremental_backup_are_restored()
+    test_an_encrypted_backup_is_restored()
+
+
+def test_3a990213_keeps_its_secrets_and_its_unit_with_data():
+    open_with_secrets_key_and_ledger("3a990213")
+
+
+@slow
+def test_the_backups_of_3a990213_are_restored():
     test_a_full_and_an_incremental_backup_are_restored()
     test_an_encrypted_backup_is_restored()
 

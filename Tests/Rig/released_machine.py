@@ -1,27 +1,23 @@
-"""This tree's image boots on the state partition that f33bf01b wrote, and is operated with that release's credentials.
+"""This tree's image boots on the state partition that a release wrote, and is operated with that release's credentials.
 
-Tests/Compatibility/record_machine.py made the fixture. The tests run in order.
+Tests/Compatibility/record_machine.py made the fixtures. The tests run in order, and begin with f33bf01b.
 """
 
 import subprocess
 
-from image_nodes import add, main, reboot, rig, slow, until, up, write
-from nodes import ROOT, rig_folder
+from image_nodes import add, main, reboot, slow, until, up, write
+from released_disks import FIXTURES, replaced_state, unpack
 from releases import FOLDER, history, martlet, query, sh
 
-FIXTURE = ROOT / "Tests" / "Compatibility" / "f33bf01b" / "machine.tar.xz"
 PKI = "/etc/martlet/pki"
 
 
-def setup():
+def setup(commit="f33bf01b"):
+    fixture = FIXTURES / commit / "machine.tar.xz"
     up(1)
-    rig("poweroff", "n1")
-    disk = rig_folder() / "n1"
-    rig("outside", "rm", "-rf", f"{disk}/state/.state/etc", f"{disk}/state/lib/martlet")
-    unpack = ["outside", "tar", "--xattrs", "--xattrs-include=*", "--numeric-owner", "-xf", str(FIXTURE)]
-    rig(*unpack, "-C", str(disk), "state")
-    rig(*unpack, "-C", str(FOLDER), "--no-same-owner", "--exclude=state")
-    rig("start", "n1")
+    with replaced_state("n1") as disk:
+        unpack(fixture, disk, "state")
+    unpack(fixture, FOLDER, "--no-same-owner", "--exclude=state")
     until("the store answers", lambda: martlet("status", code=None).returncode == 0)
 
 
@@ -76,6 +72,18 @@ def test_machines_that_boot_with_an_expired_certificate_take_updates():
         write(name, f"{PKI}/machine.crt", expired)
         reboot(name)
         until(f"{name}'s updater answers", lambda: query("update", "status", "--machine", name))
+
+
+@slow
+def test_all_that_holds_for_3a990213():
+    setup("3a990213")
+    test_its_unit_runs_again()
+    test_provisioning_goes_back_to_an_earlier_generation()
+    test_the_update_journal_keeps_the_failure_and_the_hold()
+    test_the_records_of_the_rollout_the_update_server_and_the_timeline_are_read()
+    test_a_bundle_passes_verification()
+    test_a_worker_joins_with_the_token_of_cluster_init()
+    test_machines_that_boot_with_an_expired_certificate_take_updates()
 
 
 main(__doc__, globals(), setup=setup)
