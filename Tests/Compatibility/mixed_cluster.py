@@ -18,6 +18,7 @@ from sample_data import RUNNING, SECRET, await_secret, check_store, is_active, m
 
 RELEASED = Path(os.environ["MARTLET_RELEASED"])
 IS_FIRST_RELEASE = RELEASED.name == "c6cba22"
+KNOWS_VOLUMES = RELEASED.name not in ("c6cba22", "f33bf01b")
 UNITS = RUNNING if IS_FIRST_RELEASE else [*RUNNING, "ledger.service"]
 PROGRAMS = ["martlet", "martlet-store", "martlet-scheduler", "martlet-discovery"]
 PKI = "/etc/martlet/pki"
@@ -140,14 +141,22 @@ def ledger_homes():
     return [name for name, unit in invocations if unit == "ledger.service"]
 
 
+def assert_drain_spares_the_ledger(name):
+    if KNOWS_VOLUMES:
+        rows = json.loads(martlet("n2", "machine", "drain", name, "--dry-run", "--json").stdout)
+        assert [row["volume"] for row in rows if row["unit"] == "ledger.service"] == ["ledger"], rows
+    else:
+        refusal = martlet("n2", "machine", "drain", name, check=False)
+        assert refusal.returncode == 1 and "would move 'ledger.service' away from its data" in refusal.stderr, refusal
+
+
 def test_an_old_member_and_scheduler_lead_new_ones():
     for name in NODES[1:]:
         upgrade(name, *PROGRAMS)
     lead_store("n1")
     lead_scheduler("n1")
     for name in ledger_homes():
-        refusal = martlet("n2", "machine", "drain", name, check=False)
-        assert refusal.returncode == 1 and "would move 'ledger.service' away from its data" in refusal.stderr, refusal
+        assert_drain_spares_the_ledger(name)
     exercise("old")
 
 
