@@ -33,6 +33,15 @@ struct SessionTests {
         #expect(talk.callee.state == .closed)
     }
 
+    /// The peer has the CA, and would only spend time on parsing it.
+    @Test func theRootIsNotSent() throws {
+        let talk = SessionPair(try client(), try server())
+        var (plain, flight): ([UInt8], [UInt8]) = ([], [])
+        talk.callee.receive(talk.toCallee.span, plain: &plain, out: &flight)
+        // A certificate has about 400 bytes, and the rest of the flight about 450.
+        #expect((600..<1_150).contains(flight.count))
+    }
+
     /// The whole output of a turn makes full records and no more bytes than they need.
     @Test func aTurnIsSealedInFullRecords() throws {
         let talk = SessionPair(try client(), try server())

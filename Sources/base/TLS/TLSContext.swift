@@ -131,6 +131,11 @@ internal import CTLS
         guard unsafe SSL_CTX_use_certificate(raw, papers.certificate.raw) == 1,
             unsafe SSL_CTX_use_PrivateKey(raw, papers.key.raw) == 1
         else { throw .rejected(OpenSSLErrors.takeLastReason()) }
+        // Without a chain, OpenSSL builds and verifies one from the CAs in every handshake, and the
+        // peer has to parse it. Only an intermediate CA is of any use there.
+        if authorities.allSatisfy({ unsafe X509_check_issued($0.raw, $0.raw) == X509_V_OK }) {
+            unsafe ctls_no_auto_chain(raw)
+        }
         for certificate in papers.chain.dropFirst() {
             guard unsafe ctls_add_chain(raw, certificate.raw) == 1 else {
                 throw .rejected(OpenSSLErrors.takeLastReason())
