@@ -254,13 +254,12 @@ struct SecureTests {
 
     @Test func aCrowdShakesHandsAFewPerTurn() throws {
         try withLoop { loop in
-            let handshakeLimiter = HandshakeLimiter(on: loop)
+            let handshakeLimiter = HandshakeLimiter(on: loop) { .zero }
             var came: [Int] = []
             let count = 3 * RPC::Limits.handshakeSteps
-            func ask(_ number: Int) {
-                if handshakeLimiter.admit(else: { ask(number) }) { came.append(number) }
+            for number in 0..<count {
+                handshakeLimiter.perform(isFirst: true) { came.append(number) }
             }
-            for number in 0..<count { ask(number) }
             #expect(came.count == RPC::Limits.handshakeSteps)
             loop.turn { came.count == count }
             #expect(came == Array(0..<count))

@@ -18,6 +18,8 @@
 /// - A write is retried only if it was certainly not executed, runs in a `WriteSession`, or is
 ///   declared idempotent (`CallPolicy.mayRepeat`).
 /// - Every call completes once, in a later turn than it started, unless it is cancelled.
+/// - There is one connection to an address at a time, and a call that gives up waiting for its
+///   handshake does not close it.
 /// - A watch delivers every event once and in order, across reconnections.
 /// - No stream continues, and no lease is kept alive, in another cluster than it began in.
 /// - All requests of one turn are sent in one write per connection.
@@ -67,7 +69,8 @@ package final class Client {
         generator = SeededGenerator(seed: seed, name: "client")
         endpoints = Endpoints(addresses, generator: SeededGenerator(seed: seed, name: "endpoints"))
         var settings = RPC.Settings(software: software)
-        settings.handshake = Limits.connect
+        settings.connect = Limits.connect
+        settings.handshakeWait = Limits.connect
         self.settings = settings
     }
 
@@ -237,6 +240,10 @@ package final class Client {
         operation.unreached.removeAll { $0.address == address }
         operation.unreached.append(.init(address, why))
         operation.unreachedCount += 1
+        // A member that is only slow is not unreachable: the call's timeout ends the wait for it.
+        if channels[address]?.isGreeting == true, operation.mayOutwaitHandshake {
+            operation.unreachedCount = 0
+        }
         let count = operation.only == nil ? endpoints.addresses.count : 1
         guard let rounds = operation.rounds, operation.unreachedCount >= rounds * count else {
             return false

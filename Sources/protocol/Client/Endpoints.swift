@@ -1,5 +1,6 @@
 package import Base
 package import EventLoop
+internal import RPC
 
 /// Chooses the member to use.
 ///
@@ -111,7 +112,6 @@ package struct Endpoints: Equatable, Sendable {
         _ generator: inout SeededGenerator
     ) -> Instant.Span {
         let doubled = Limits.shortestPause.nanoseconds << UInt64(min(failures, 20))
-        let whole = min(doubled, longest.nanoseconds)
-        return Instant.Span(nanoseconds: whole / 2 + generator.below(whole / 2 + 1))
+        return Backoff.jittered(min(Instant.Span(nanoseconds: doubled), longest), &generator)
     }
 }

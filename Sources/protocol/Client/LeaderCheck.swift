@@ -215,8 +215,10 @@ final class LeaderCheck {
 
     // MARK: Outcomes
 
+    /// A member whose handshake is still under way has not been checked.
     private func stay(with member: Member) {
-        for operation in finish(member, isUsable: true) { client.attempt(operation) }
+        let held = finish(member, isUsable: !member.channel.isGreeting)
+        for operation in held { client.attempt(operation) }
     }
 
     /// Closing the connection makes its reads, streams and lock waits continue elsewhere.
@@ -228,7 +230,9 @@ final class LeaderCheck {
         client.endpoints.served(other)
         client.endpoints.failed(channel.address, reason, at: now)
         let held = finish(member, isUsable: false)
-        if pinned[ObjectIdentifier(channel)] == nil {
+        if channel.isGreeting {
+            channel.fail(queued: reason)
+        } else if pinned[ObjectIdentifier(channel)] == nil {
             client.down(channel, reason)
             channel.close()
         }

@@ -11,7 +11,8 @@ package enum Limits {
     package static let timeout = Instant.Span.seconds(5)
     /// How long one try of a call that may be repeated waits before another member is asked.
     package static let attempt = Instant.Span.seconds(2)
-    /// How long connecting to one endpoint may take.
+    /// How long connecting to one endpoint may take, and how long a call then waits for the handshake
+    /// before another member is asked.
     package static let connect = Instant.Span.seconds(2)
     /// The first pause after an endpoint failed, and the longest. Each failure doubles it; of the
     /// pause the second half is left to chance.

@@ -123,9 +123,12 @@ package final class MachineCall {
 }
 
 extension Client {
-    /// Connects to the machine at `address` with this client's certificates.
+    /// Connects to the machine at `address` with this client's certificates. No other machine can
+    /// take its calls, so they wait for a slow handshake.
     package func machine(at address: Address) -> MachineConnection {
-        MachineConnection(
+        var settings = settings
+        settings.handshakeWait = nil
+        return MachineConnection(
             Channel(
                 on: loop, to: address, settings,
                 generator: SeededGenerator(seed: Loop.seed(), name: "machine"), keyring: keyring,

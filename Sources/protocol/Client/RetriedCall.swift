@@ -69,6 +69,9 @@ package final class RetriedCall {
     /// It has completed or was cancelled.
     package var isOver: Bool { then == nil }
 
+    /// It has a timeout, and is not meant to try each endpoint only once.
+    var mayOutwaitHandshake: Bool { deadline != .never && rounds != 1 }
+
     /// Cancels the call; no callback follows. A write may still be executed.
     package func cancel() {
         guard !isOver else { return }

@@ -16,9 +16,16 @@ package struct Backoff: Equatable, Sendable {
     }
 
     package mutating func pause() -> Instant.Span {
-        let whole = next.nanoseconds
-        next = min(longest, Instant.Span(nanoseconds: 2 * whole))
-        return Instant.Span(nanoseconds: whole - generator.below(whole / 2 + 1))
+        let whole = next
+        next = min(longest, Instant.Span(nanoseconds: 2 * whole.nanoseconds))
+        return Backoff.jittered(whole, &generator)
+    }
+
+    /// A pause from the upper half of `whole`.
+    package static func jittered(
+        _ whole: Instant.Span, _ generator: inout SeededGenerator
+    ) -> Instant.Span {
+        Instant.Span(nanoseconds: whole.nanoseconds - generator.below(whole.nanoseconds / 2 + 1))
     }
 
     package mutating func reset() {

@@ -5,9 +5,10 @@ package import Wire
 
 /// Where calls are handed in: one address, one connection at a time, any number of calls on it.
 ///
-/// A call that is made while a connection is being made waits for it. A call that is made between
-/// two attempts fails at once with the reason of the last failure, so that the caller can try
-/// elsewhere; a channel that `waits` keeps it until the next attempt, or its deadline.
+/// A call that is made while a connection is being made waits for it, up to `Settings.handshakeWait`.
+/// A call that is made between two attempts fails at once with the reason of the last failure, so
+/// that the caller can try elsewhere; a channel that `waits` keeps it until the next attempt, or its
+/// deadline.
 /// A channel keeps itself until it is closed.
 package final class Channel {
     private let loop: Loop
@@ -43,12 +44,15 @@ package final class Channel {
         relay.channel = self
         dialer.onUp = { self.up($0, $1) }
         dialer.onDown = { self.down($1) }
+        dialer.onSlow = { self.fail(queued: $0) }
     }
 
     private final class Relay { weak var channel: Channel? }
 
     package var address: Address { dialer.address }
     package var isUp: Bool { connection != nil }
+    /// The other machine has accepted the connection, and the handshake is under way.
+    package var isGreeting: Bool { dialer.isGreeting }
     package var openCalls: Int { pending.count + queue.count }
 
     /// Connects ahead of the first call.
@@ -288,7 +292,8 @@ package final class Channel {
         }
     }
 
-    private func fail(queued words: String) {
+    /// Fails the calls that have not been sent, so that they can be made elsewhere.
+    package func fail(queued words: String) {
         let lost = queue
         queue = []
         for call in lost { call.fail(disconnected(words, mayHaveRun: false)) }

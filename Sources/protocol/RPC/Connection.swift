@@ -48,6 +48,8 @@ package final class Connection {
     /// Too much is unsent; `onCredit` tells when that is over.
     package var onHeldUp: ((Connection) -> Void)?
     package var onGoaway: ((Connection, Goaway) -> Void)?
+    /// A stall has begun or, with false, ended; see `Settings.longestStall`.
+    package var onStall: ((Bool) -> Void)?
     package var onClose: ((Connection, CloseReason) -> Void)?
     /// TLS: who is on the other side is known now.
     var onSecure: ((Connection) -> Void)?
@@ -68,6 +70,9 @@ package final class Connection {
     /// not sent yet are his own questions, and the other side may wait for him to take its answers.
     private var isDeaf: Bool { isHeldUp && session.side == .callee }
     private var isDraining = false
+    private var hasBegunHandshake = false
+    /// What `onStall` was last told.
+    private var wasStalled = false
 
     package convenience init(
         _ stream: EventLoop.Stream, _ side: ProtocolState.Side, _ settings: Settings,
@@ -108,24 +113,46 @@ package final class Connection {
 
     private func unseal(_ bytes: Bytes) -> Int {
         guard let tls else { return bytes.count }
-        if isSecuring, let handshakeLimiter,
-            !handshakeLimiter.admit(else: { self.stream.resumeReading() })
-        {
-            stream.pauseReading()
-            return 0
+        if isSecuring, let handshakeLimiter {
+            queueHandshakeStep(bytes.array, tls, handshakeLimiter)
+        } else {
+            decrypt(bytes, tls)
         }
+        return bytes.count
+    }
+
+    private func queueHandshakeStep(_ bytes: [UInt8], _ tls: TLSLayer, _ limiter: HandshakeLimiter)
+    {
+        let isFirst = !hasBegunHandshake
+        hasBegunHandshake = true
+        session.recordHandshake()
+        stream.pauseReading()
+        limiter.perform(isFirst: isFirst) { [self] in
+            guard !isClosed else { return }
+            // A client that has left after its ClientHello is not worth a signature.
+            if isFirst, bytes.first == Connection.handshakeRecord, stream.tcpStatus == .closed {
+                return close(.cutShort)
+            }
+            stream.resumeReading()
+            decrypt(bytes.span, tls)
+        }
+    }
+
+    /// The first byte of a TLS handshake (RFC 8446, 5.1).
+    private static let handshakeRecord: UInt8 = 0x16
+
+    private func decrypt(_ bytes: Bytes, _ tls: TLSLayer) {
         session.recordInput(at: stream.loop.now)
         tls.receive(bytes)
         if isSecuring, tls.state == .open || tls.hasInput { secured(tls) }
         deliver()
-        guard !isClosed else { return bytes.count }
+        guard !isClosed else { return }
         switch tls.state {
         case .handshaking: break
         case .open: checkOutput()
         case .closed: close(.finished)
         case .failed(let failure): insecure(failure)
         }
-        return bytes.count
     }
 
     private func secured(_ tls: TLSLayer) {
@@ -183,7 +210,7 @@ package final class Connection {
     /// The advice for a peer whose first bytes are of a protocol that we recognise.
     private func wrongProtocol(_ bytes: Bytes) -> String? {
         guard session.phase == .opening else { return nil }
-        if tls == nil, bytes.count > 1, bytes[0] == 0x16, bytes[1] == 3 {
+        if tls == nil, bytes.count > 1, bytes[0] == Connection.handshakeRecord, bytes[1] == 3 {
             return Connection.wantsNoTLS
         }
         return ForeignProtocol(opening: bytes)?.description
@@ -455,13 +482,19 @@ package final class Connection {
         if let certificate, let objection = tls?.newObjection(to: certificate) {
             return reject(objection)
         }
-        switch session.checkTimeouts(at: now) {
+        switch session.checkTimeouts(at: now, isDelivering: { stream.tcpStatus == .delivering }) {
         case .nothing: break
         case .ping: write(.ping) { $0.append(little: now.nanoseconds) }
-        case .handshakeTimeout: close(isSecuring ? .noHandshake : .noHello)
+        case .handshakeTimeout: close(handshakeTimeout)
         case .silence: close(isDeaf ? .slow : .silent)
         }
+        guard session.isStalled != wasStalled else { return }
+        wasStalled.toggle()
+        onStall?(wasStalled)
     }
+
+    /// What is missing while the connection is not ready.
+    var handshakeTimeout: CloseReason { isSecuring ? .noHandshake : .noHello }
 
     private func reject(_ objection: CertificateRejection) {
         guard session.side == .callee else { return close(.insecure(.refused(objection))) }
@@ -503,6 +536,7 @@ package final class Connection {
         onCredit = nil
         onHeldUp = nil
         onGoaway = nil
+        onStall = nil
         onSecure = nil
         onClose = nil
         told?(self, reason)

@@ -10,7 +10,7 @@ package final class Dialer {
         /// → `greeting` when connected, → `pausing` when not.
         case dialling(cancel: () -> Void)
         /// → `up` with their Hello, → `pausing` without.
-        case greeting(Connection)
+        case greeting(Connection, slowAt: Instant)
         /// → `pausing` when it is lost.
         case up(Connection, since: Instant)
         /// → `dialling` when the pause is over.
@@ -30,6 +30,8 @@ package final class Dialer {
     package var onUp: ((Connection, Hello) -> Void)?
     /// It is lost, or an attempt failed; the words say why. Another attempt follows after a pause.
     package var onDown: ((Connection?, String) -> Void)?
+    /// The handshake has taken another `Settings.handshakeWait`, and goes on.
+    package var onSlow: ((String) -> Void)?
 
     /// With `security`, and unless `address` is a unix socket, connections are secret.
     package init(
@@ -58,6 +60,11 @@ package final class Dialer {
         }
     }
 
+    /// The other machine has accepted the connection, and the handshake is under way.
+    package var isGreeting: Bool {
+        if case .greeting = state { true } else { false }
+    }
+
     /// Begins. Without effect when it has begun.
     package func start() {
         guard case .idle = state else { return }
@@ -79,16 +86,17 @@ package final class Dialer {
         timer?.close()
         switch last {
         case .dialling(let cancel): cancel()
-        case .greeting(let connection), .up(let connection, _): connection.close()
+        case .greeting(let connection, _), .up(let connection, _): connection.close()
         case .idle, .pausing, .stopped: break
         }
         onUp = nil
         onDown = nil
+        onSlow = nil
     }
 
     private func dial() {
         timer?.stop()
-        let cancel = transport.connect(on: loop, to: address, limit: settings.handshake) {
+        let cancel = transport.connect(on: loop, to: address, limit: settings.connect) {
             self.connected($0)
         }
         state = .dialling(cancel: cancel)
@@ -103,7 +111,7 @@ package final class Dialer {
     }
 
     private func greet(_ connection: Connection) {
-        state = .greeting(connection)
+        state = .greeting(connection, slowAt: nextSlowNotice)
         timer?.start(every: settings.sweep)
         connection.onReady = { connection, hello in
             self.state = .up(connection, since: self.loop.now)
@@ -131,9 +139,14 @@ package final class Dialer {
     private func beat() {
         switch state {
         case .pausing: dial()
-        case .greeting(let connection), .up(let connection, _):
+        case .greeting(let connection, _), .up(let connection, _):
             connection.checkTimeouts(at: loop.now)
         case .idle, .dialling, .stopped: break
         }
+        guard case .greeting(let connection, let slowAt) = state, loop.now >= slowAt else { return }
+        state = .greeting(connection, slowAt: nextSlowNotice)
+        onSlow?("cannot connect to \(address): \(connection.handshakeTimeout)")
     }
+
+    private var nextSlowNotice: Instant { settings.handshakeWait.map { loop.now + $0 } ?? .never }
 }

@@ -31,16 +31,23 @@ package enum Limits {
     package static let queuedCalls = 16_384
     /// Bytes of a message for people in an ERROR or GOAWAY.
     package static let message = 512
-    /// From connecting to the other side's Hello.
+    /// How long connecting may take, before any handshake.
+    package static let connect = Instant.Span.seconds(5)
+    /// How long a server waits for a new client's Hello, or for the beginning of its TLS handshake.
     package static let handshake = Instant.Span.seconds(5)
+    /// How long a handshake that has begun may take. Another one would only add to the load that
+    /// makes this one slow.
+    package static let slowHandshake = Instant.Span.seconds(30)
     /// For the first call of a connection, which says who is calling.
     package static let initialCallTimeout = Instant.Span.seconds(5)
     /// Connections of one server that have not yet shown who they are. With a further one the oldest
-    /// of them is closed: whoever means it is through in milliseconds.
+    /// of them is closed: whoever means it is through in milliseconds. They never get more than half
+    /// of a server's connections.
     package static let handshakes = 1_024
-    /// Steps of TLS handshakes in one turn of one server, each about 0.2 ms. Who comes after them
-    /// waits for the next turn, so that the connections that are there are served between.
+    /// Steps of TLS handshakes in one turn of one server, each about 0.2 ms, and the time after which
+    /// no further one is begun. The others wait for the next turn.
     package static let handshakeSteps = 8
+    package static let handshakeTime = Instant.Span.milliseconds(2)
     /// Silence after which we ask, and how long the answer may take.
     package static let ping = Instant.Span.seconds(10)
     package static let silence = Instant.Span.seconds(10)

@@ -87,12 +87,16 @@ package struct ProtocolState: Equatable {
     private var started: Instant
     private var lastInput: Instant
     private var pingSent: Instant?
+    /// When the last ping of a stall was sent.
+    private var stallPing: Instant?
+    private var handshakeLimit: Instant.Span
 
     package init(_ side: Side, _ settings: Settings, at now: Instant) {
         self.side = side
         self.settings = settings
         started = now
         lastInput = now
+        handshakeLimit = side == .caller ? settings.slowHandshake : settings.handshake
         if side == .caller { credit = Int(settings.hello.connectionCredit) }
     }
 
@@ -379,23 +383,39 @@ package struct ProtocolState: Equatable {
 
     package enum Due: Equatable, Sendable { case nothing, ping, handshakeTimeout, silence }
 
+    /// The peer has not answered a ping in time, but its machine is there.
+    package var isStalled: Bool { stallPing != nil }
+
     /// Records that input has arrived.
     package mutating func recordInput(at now: Instant) {
         lastInput = now
         pingSent = nil
+        stallPing = nil
     }
 
-    /// Returns the ping or timeout that is due.
-    package mutating func checkTimeouts(at now: Instant) -> Due {
+    /// Records that the client has begun a TLS handshake, which may wait behind others.
+    package mutating func recordHandshake() { handshakeLimit = settings.slowHandshake }
+
+    /// Returns the ping or timeout that is due. `isDelivering` tells whether the peer's machine
+    /// acknowledges what is sent.
+    package mutating func checkTimeouts(
+        at now: Instant, isDelivering: () -> Bool = { false }
+    ) -> Due {
         switch phase {
         case .ended: return .nothing
-        case .opening:
-            return now.since(started) >= settings.handshake ? .handshakeTimeout : .nothing
+        case .opening: return now.since(started) >= handshakeLimit ? .handshakeTimeout : .nothing
         case .open: break
         }
-        if let pingSent { return now.since(pingSent) >= settings.silence ? .silence : .nothing }
-        guard now.since(lastInput) >= settings.ping else { return .nothing }
-        pingSent = now
+        guard let pingSent else {
+            guard now.since(lastInput) >= settings.ping else { return .nothing }
+            pingSent = now
+            return .ping
+        }
+        guard now.since(pingSent) >= settings.silence else { return .nothing }
+        guard now.since(lastInput) < settings.longestStall, isDelivering() else { return .silence }
+        // Further pings show it if the machine goes away during the stall.
+        if let stallPing, now.since(stallPing) < settings.ping { return .nothing }
+        stallPing = now
         return .ping
     }
 }

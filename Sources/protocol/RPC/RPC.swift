@@ -5,7 +5,7 @@
 /// the last call that was processed, so that later ones can be retried elsewhere.
 ///
 /// - `ProtocolState` is the protocol state machine, without I/O. `Connection` runs it on a stream.
-/// - `Server` accepts connections, and limits concurrent TLS handshakes.
+/// - `Server` accepts connections. Its `HandshakeLimiter` puts them behind those that are there.
 /// - `Dialer` keeps one outgoing connection open, and `Channel` makes calls on it.
 /// - `TLSLayer` adds TLS between the stream and the connection.
 ///
@@ -18,6 +18,8 @@
 /// - Output to a slow reader is bounded: above `pauseOutput` a server stops reading from it,
 ///   and above `maximumOutput` the connection is closed.
 /// - Idle connections need no timers of their own: one periodic sweep checks all of a server's.
+/// - A slow peer causes no further handshakes: one that has begun outlives the calls that waited
+///   for it, and none is answered whose client has left.
 /// - A failed call reports whether the peer may have executed it.
 ///
 /// Imports: `EventLoop`, `TLS`, `Wire`, `Base`. Never: the meaning of a message, the disk,

@@ -81,7 +81,8 @@ package final class Server {
 
     private func admit(_ connection: Connection) {
         connection.onSecure = { [weak self] _ in self?.pendingHandshakes.removeOne() }
-        pendingHandshakes.add(connection, limit: settings.handshakes)?.close(.noHandshake)
+        let limit = min(settings.handshakes, max(1, settings.connections / 2))
+        pendingHandshakes.add(connection, limit: limit)?.close(.noHandshake)
     }
 
     private func drop(_ connection: Connection, _ reason: Connection.CloseReason) {

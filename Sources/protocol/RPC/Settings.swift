@@ -5,10 +5,18 @@ package import Wire
 package struct Settings: Equatable, Sendable {
     /// What we say of ourselves, with our limits.
     package var hello: Hello
+    package var connect = Limits.connect
     package var handshake = Limits.handshake
+    package var slowHandshake = Limits.slowHandshake
+    /// If set, the calls that wait for a handshake fail whenever it has taken so much longer, to be
+    /// made elsewhere. The handshake goes on.
+    package var handshakeWait: Instant.Span?
     package var initialCallTimeout = Limits.initialCallTimeout
     package var ping = Limits.ping
     package var silence = Limits.silence
+    /// A connection outlasts `silence` for up to so long after its last input, as long as the other
+    /// machine acknowledges what is sent: the process is slow then, and the network is in order.
+    package var longestStall = Instant.Span(nanoseconds: 0)
     package var calls = Limits.calls
     package var requestBytes = Limits.requestBytes
     package var connections = Limits.connections
@@ -36,7 +44,7 @@ package struct Settings: Equatable, Sendable {
 
     /// How often connections must be looked after for the times above to be kept.
     var sweep: Instant.Span {
-        let shortest = min(handshake, min(ping, silence))
+        let shortest = min(handshake, handshakeWait ?? slowHandshake, ping, silence)
         return max(Limits.shortestSweep, Instant.Span(nanoseconds: shortest.nanoseconds / 4))
     }
 }

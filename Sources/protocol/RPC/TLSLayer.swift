@@ -111,43 +111,6 @@ package final class TLSLayer {
     }
 }
 
-/// Limits the TLS handshake steps per turn, and queues the rest in order.
-final class HandshakeLimiter {
-    private let loop: Loop
-    private var passed = 0
-    private var waiting: [() -> Void] = []
-    private var isArmed = false
-
-    init(on loop: Loop) { self.loop = loop }
-
-    /// True if the caller may proceed now. Otherwise `then` is called in a later turn, to
-    /// try again.
-    func admit(else then: @escaping () -> Void) -> Bool {
-        if !isArmed {
-            isArmed = true
-            loop.nextTurn { self.turn() }
-        }
-        guard passed >= Limits.handshakeSteps else {
-            passed += 1
-            return true
-        }
-        waiting.append(then)
-        return false
-    }
-
-    private func turn() {
-        isArmed = false
-        passed = 0
-        let next = waiting.prefix(Limits.handshakeSteps)
-        waiting.removeFirst(next.count)
-        if !waiting.isEmpty {
-            isArmed = true
-            loop.nextTurn { self.turn() }
-        }
-        for then in next { then() }
-    }
-}
-
 /// The connections whose TLS handshake is incomplete, oldest first.
 struct PendingHandshakes {
     private var queue: [Connection] = []

@@ -21,12 +21,15 @@ enum ClusterJoin {
     ) throws(StartupError) -> ClusterBootstrap {
         var address = first
         var patience = retries
+        var backoff = Backoff(
+            first: firstPause, longest: longestPause,
+            generator: SeededGenerator(seed: Loop.seed(), name: "join"))
         for _ in 0...(redirects + retries) {
             switch requestJoin(options, at: address, keyring) {
             case .success(let response): return try bootstrap(options, response)
             case .failure(let failure) where patience > 0 && isTransient(failure):
                 patience -= 1
-                pause()
+                pause(for: backoff.pause())
             case .failure(let failure) where failure.code == .versionTooLow:
                 throw .tooOld(errorMessage(failure, address))
             case .failure(let failure):
@@ -39,18 +42,19 @@ enum ClusterJoin {
         throw .other("cannot join the cluster at \(first): too many redirects")
     }
 
-    /// The number of retries while the cluster is busy or has no leader, and the delay between
+    /// The number of retries while the cluster is busy or has no leader, and the pauses between
     /// them.
     static let retries = 20
-    static let retryDelay = Instant.Span.milliseconds(500)
+    static let firstPause = Instant.Span.milliseconds(250)
+    static let longestPause = Instant.Span.seconds(1)
 
     private static func isTransient(_ failure: CallFailure) -> Bool {
         failure.code == .membershipBusy || failure.code == .noLeader
     }
 
-    private static func pause() {
+    private static func pause(for span: Instant.Span) {
         let loop = Loop()
-        _ = loop.run(for: retryDelay) { false }
+        _ = loop.run(for: span) { false }
     }
 
     private static func errorMessage(_ failure: CallFailure, _ address: Address) -> String {

@@ -14,6 +14,9 @@ final class PeerLinks {
     private static let longestPause = Instant.Span.milliseconds(500)
     private static let ping = Instant.Span.milliseconds(500)
     private static let silence = Instant.Span.seconds(1)
+    /// A member that is only slow keeps its connections: new ones would cost it handshakes, and lose
+    /// the messages that are under way.
+    private static let longestStall = Instant.Span.seconds(30)
 
     /// Unsent bytes of a connection above which messages are lost: who sends them will see to it.
     private static let mostUnsent = 16 << 20
@@ -87,7 +90,7 @@ final class PeerLinks {
         for caller in callers { _ = check(caller.connection, caller.member) }
     }
 
-    /// Whose connection is up, or was never seen to break, and whose is not.
+    /// Whose connection is up, or was never seen to break, and whose is down or stalled.
     var reach: (up: [MemberID], down: [MemberID]) {
         let (down, up) = (links.filter(\.isDown), links.filter { !$0.isDown })
         return (up.map(\.member.id), down.map(\.member.id))
@@ -102,6 +105,7 @@ final class PeerLinks {
             member: member, small: dialer(address, member), bulk: dialer(address, member))
         link.small.onUp = { [weak self] connection, _ in
             connection.onGoaway = { [weak self] in self?.wasRejected($1) }
+            connection.onStall = { [weak self] in self?.stallChanged(member, isStalled: $0) }
             self?.isUp(member)
         }
         link.bulk.onUp = { [weak self] connection, _ in
@@ -133,6 +137,7 @@ final class PeerLinks {
         settings.longestPause = longestPause
         settings.ping = ping
         settings.silence = silence
+        settings.longestStall = longestStall
         return settings
     }
 
@@ -158,6 +163,11 @@ final class PeerLinks {
         for caller in callers where caller.member == dismissal.member {
             caller.connection.drain(dismissal.code, dismissal.message)
         }
+    }
+
+    private func stallChanged(_ member: Member, isStalled: Bool) {
+        guard isStalled else { return isUp(member) }
+        isDown(member, "its machine responds, but its process does not", wasUp: false)
     }
 
     private func isUp(_ member: Member) {
