@@ -14,6 +14,12 @@ final class JoinClient {
     private let context: DaemonContext
     private let settings: JoinSettings
     private let trust: TrustFollower
+    private let probes = SharedRequests<Joiner.Probe>()
+    private let statuses = SharedRequests<Result<JoinStatusResponse, JoinFailure>>()
+    /// TLS with this machine's certificate, and the stamps of the files that it was read from.
+    private var own: (tls: TLSContext, stamps: [FileStamp?])?
+    /// The connections on which a member keeps asking the others for their status.
+    private var kept: [String: (channel: Channel, tls: TLSContext)] = [:]
 
     init(_ context: DaemonContext, _ settings: JoinSettings, _ trust: TrustFollower) {
         self.context = context
@@ -27,12 +33,14 @@ final class JoinClient {
     }
 
     func probe(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
-        verifiedStatus(of: member) { [self] outcome in
-            switch outcome {
-            case .failure(let failure): done(.unreachable(failure.description))
-            case .success(nil): reportOtherCluster(to: member) { done(.otherCluster) }
-            case .success(let status?):
-                done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
+        probes.request(to: member, then: done) { done in
+            verifiedStatus(of: member) { [self] outcome in
+                switch outcome {
+                case .failure(let failure): done(.unreachable(failure.description))
+                case .success(nil): reportOtherCluster(to: member) { done(.otherCluster) }
+                case .success(let status?):
+                    done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
+                }
             }
         }
     }
@@ -86,14 +94,22 @@ final class JoinClient {
     func status(
         of member: String, then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
-        do throws(JoinFailure) {
-            status(of: member, try MachineFiles.context()) { [self] outcome in
+        let tls: TLSContext
+        do throws(JoinFailure) { tls = try ownContext() } catch { return done(.failure(error)) }
+        statuses.request(to: member, then: done) { done in
+            status(of: member, tls, keeps: settings.role == .member) { [self] outcome in
                 guard case .failure = outcome else { return done(outcome) }
                 verifiedStatus(of: member) { done((try? $0.get()).map { .success($0) } ?? outcome) }
             }
-        } catch {
-            done(.failure(error))
         }
+    }
+
+    private func ownContext() throws(JoinFailure) -> TLSContext {
+        let stamps = MachineFiles.contextFiles.map { FileStamp(of: $0) }
+        if let own, own.stamps == stamps { return own.tls }
+        let tls = try MachineFiles.context()
+        own = (tls, stamps)
+        return tls
     }
 
     /// Asks to join without the secret, so that the member's log shows the mistake too.
@@ -119,7 +135,7 @@ final class JoinClient {
             let hasRotated = try trust.trust()?.authorities.hasRetired(1) == true
             let showsCertificate =
                 settings.role == .member || !withToken || hasRotated && isCertified
-            let tls = try showsCertificate ? MachineFiles.context() : anonymous()
+            let tls = try showsCertificate ? ownContext() : anonymous()
             call(.join, request, member, tls, Limits.admission, done)
         } catch {
             done(.failure(error))
@@ -137,30 +153,59 @@ final class JoinClient {
     }
 
     private func status(
-        of member: String, _ tls: TLSContext,
+        of member: String, _ tls: TLSContext, keeps: Bool = false,
         then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
-        call(.joinStatus, JoinStatusRequest(), member, tls, Limits.probe, done)
+        call(.joinStatus, JoinStatusRequest(), member, tls, Limits.probe, keeps: keeps, done)
     }
 
+    /// A call that `keeps` its connection leaves it to the next such call, unless it fails.
     private func call<Answer: WireMessage>(
         _ method: Method, _ request: some WireMessage, _ member: String, _ tls: TLSContext,
-        _ timeout: Instant.Span, _ done: @escaping (Result<Answer, JoinFailure>) -> Void
+        _ timeout: Instant.Span, keeps: Bool = false,
+        _ done: @escaping (Result<Answer, JoinFailure>) -> Void
     ) {
-        let loop = context.loop
-        let channel = Channel(
-            on: loop, to: .host(member, port: Join.port), Settings(software: context.software),
-            generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: Keyring(tls))
-        channel.call(method, timeout: timeout) {
-            request.encode(into: &$0)
-        } then: { failure, body in
-            loop.nextTurn { channel.close() }
-            if let failure { return done(.failure(JoinFailure(failure, from: member))) }
-            guard let answer = try? Answer(decoding: body) else {
-                return done(.failure(.transient("\(member) sent an invalid response")))
+        let send = { [self] (channel: Channel) -> Void in
+            channel.call(method, timeout: timeout) {
+                request.encode(into: &$0)
+            } then: { [self] failure, body in
+                if keeps, failure == nil {
+                    kept[member] = (channel, tls)
+                } else {
+                    context.loop.nextTurn { channel.close() }
+                }
+                if let failure { return done(.failure(JoinFailure(failure, from: member))) }
+                guard let answer = try? Answer(decoding: body) else {
+                    return done(.failure(.transient("\(member) sent an invalid response")))
+                }
+                done(.success(answer))
             }
-            done(.success(answer))
         }
+        if keeps, let earlier = kept.removeValue(forKey: member) {
+            if earlier.channel.isUp, earlier.tls === tls { return send(earlier.channel) }
+            earlier.channel.close()
+        }
+        connect(to: member, tls, onUp: send) { done(.failure(.transient($0))) }
+    }
+
+    /// Makes one connection, and waits for it even if the handshake is slow. It is not made again.
+    private func connect(
+        to member: String, _ tls: TLSContext, onUp: @escaping (Channel) -> Void,
+        onFailure: @escaping (String) -> Void
+    ) {
+        let channel = Channel(
+            on: context.loop, to: .host(member, port: Join.port),
+            Settings(software: context.software),
+            generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: Keyring(tls))
+        channel.onUp = { [unowned channel] _ in
+            channel.onDown = { [unowned channel] _ in channel.close() }
+            onUp(channel)
+        }
+        channel.onDown = { [unowned channel] reason in
+            channel.close()
+            onFailure(reason)
+        }
+        channel.start()
     }
 }
 

@@ -5,6 +5,7 @@ import DaemonMain
 import EventLoop
 import Join
 import Prometheus
+import RPC
 import TLS
 import Wire
 
@@ -21,6 +22,7 @@ final class JoinService: Service {
     private var joiner: Joiner
     private var machine: MachineState?
     private var timer: Timer?
+    private var generator = SeededGenerator(seed: Loop.seed(), name: "join")
     private var interfaces: InterfaceWatch?
     /// A member's certificate, for its join port and its store client.
     private var keyring: Keyring?
@@ -117,7 +119,7 @@ final class JoinService: Service {
         for effect in joiner.step(event) {
             switch effect {
             case .report(let status): reporter.report(status)
-            case .retry(let pause): timer?.start(after: pause)
+            case .retry(let pause): timer?.start(after: spread(pause, after: event))
             case .probe(let member, let round):
                 members.probe(member) { [weak self] in self?.send(.probed(member, $0, round: round))
                 }
@@ -126,6 +128,14 @@ final class JoinService: Service {
                     self?.context.loop.nextTurn { self?.finished(failure) }
                 }
             }
+        }
+    }
+
+    /// Machines that have failed together do not come back together.
+    private func spread(_ pause: Instant.Span, after event: Joiner.Event) -> Instant.Span {
+        switch event {
+        case .failed, .probed: Backoff.jittered(pause, &generator)
+        case .observed, .succeeded: pause
         }
     }
 

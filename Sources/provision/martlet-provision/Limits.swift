@@ -1,7 +1,7 @@
 import Base
 
 enum Limits {
-    /// For an answer to JOIN_STATUS, and to JOIN.
+    /// For an answer to JOIN_STATUS, and to JOIN, from the end of the handshake.
     static let probe = Instant.Span.seconds(5)
     static let admission = Instant.Span.seconds(20)
     /// For one call to the store.

@@ -116,6 +116,9 @@ enum MachineFiles {
         }
     }
 
+    /// The files that `context` reads.
+    static let contextFiles = [ca, certificate, key, TrustFiles.denyList]
+
     /// TLS with the machine's certificate. As a server it also accepts clients without one.
     static func context() throws(JoinFailure) -> TLSContext {
         let (authorities, denied) = (try authorities(), try TrustFiles.denied())

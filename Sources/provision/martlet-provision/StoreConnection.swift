@@ -24,12 +24,15 @@ enum StoreConnection {
         else { return nil }
         var keyring: Keyring?
         if let files = settings.certificates {
+            var loaded = files.paths.map { FileStamp(of: $0) }
             guard let context = try? files.load(.client, at: Loop.wallClock) else { return nil }
             keyring = Keyring(context)
             keyring?.refresh = { [weak keyring] in
-                if let current = try? files.load(.client, at: Loop.wallClock) {
-                    keyring?.context = current
-                }
+                let stamps = files.paths.map { FileStamp(of: $0) }
+                guard stamps != loaded, let current = try? files.load(.client, at: Loop.wallClock)
+                else { return }
+                loaded = stamps
+                keyring?.context = current
             }
         }
         return Client(
