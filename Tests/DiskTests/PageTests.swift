@@ -220,5 +220,8 @@ import Testing
         let word = ExitStatusFile.status(for: 11)
         #expect(pwrite(third.descriptors.life, word, word.count, 0) == ExitStatusFile.statusBytes)
         #expect(try ExitStatusFile(directory).previousExit == .signal(11))
+        let ended = ExitStatusFile.watchdogStatus
+        #expect(pwrite(third.descriptors.life, ended, ended.count, 0) == ExitStatusFile.statusBytes)
+        #expect(try ExitStatusFile(directory).previousExit == .watchdog)
     }
 }

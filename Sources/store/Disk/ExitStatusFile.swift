@@ -10,6 +10,8 @@ package enum PreviousExit: Equatable, Sendable {
     case killed
     /// The process crashed with this signal, because of a bug or disk corruption.
     case signal(Int32)
+    /// systemd ended the process, because it had not reported within `WatchdogSec=`.
+    case watchdog
 }
 
 /// The files that record how a run ended: its exit status, and the flight recording of a crash.
@@ -52,6 +54,8 @@ package final class ExitStatusFile: Sendable {
 
     package static func status(for signal: Int32) -> [UInt8] { status("signal \(signal)") }
 
+    package static var watchdogStatus: [UInt8] { status("watchdog") }
+
     private static func status(_ text: String) -> [UInt8] {
         Array(padded(text).utf8)
     }
@@ -65,6 +69,7 @@ package final class ExitStatusFile: Sendable {
         switch words.first {
         case "stopped": return .clean
         case "running": return .killed
+        case "watchdog": return .watchdog
         case "signal":
             guard words.count == 2, let number = Int32(words[1]) else { return .unknown }
             return .signal(number)

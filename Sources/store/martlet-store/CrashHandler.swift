@@ -12,6 +12,8 @@ enum CrashHandler {
     /// Signals raised by a bug (a precondition or a library assertion) or by unreadable memory.
     static let signals = [SIGSEGV, SIGBUS, SIGILL, SIGTRAP, SIGABRT, SIGFPE]
 
+    /// Whether systemd watches this process.
+    nonisolated(unsafe) static var hasWatchdog = false
     nonisolated(unsafe) private static var context: Context?
     /// The size of the alternate signal stack, needed because the main stack may have overflowed.
     private static let stackBytes = 256 << 10
@@ -21,6 +23,7 @@ enum CrashHandler {
         let file: ExitStatusFile
         let box: CrashDumpBuffers
         let signalRecords: UnsafeMutablePointer<UInt8>
+        let watchdogRecord: [UInt8]
         let magic: [UInt8]
         let end: [UInt8]
         let from: UnsafeMutablePointer<CChar>
@@ -37,25 +40,34 @@ enum CrashHandler {
             }
         }
         unsafe context = unsafe Context(
-            file: file, box: box, signalRecords: words, magic: Recording.magic, end: Recording.end,
+            file: file, box: box, signalRecords: words,
+            watchdogRecord: ExitStatusFile.watchdogStatus, magic: Recording.magic,
+            end: Recording.end,
             from: strdup(file.partialRecordingPath), to: strdup(file.recordingPath),
             frame: .allocate(capacity: 2))
         var stack = unsafe stack_t(
             ss_sp: malloc(stackBytes), ss_flags: 0, ss_size: stackBytes)
         unsafe _ = sigaltstack(&stack, nil)
         var action = sigaction()
-        unsafe action.__sigaction_handler.sa_handler = { CrashHandler.handleSignal($0) }
-        action.sa_flags = SA_ONSTACK
+        unsafe action.__sigaction_handler.sa_sigaction = { number, info, _ in
+            unsafe CrashHandler.handleSignal(number, from: info?.pointee._sifields._kill.si_pid)
+        }
+        action.sa_flags = SA_ONSTACK | SA_SIGINFO
         for number in signals { unsafe _ = sigaction(number, &action, nil) }
     }
 
     /// The signal handler. A second fatal signal terminates the process immediately.
-    private static func handleSignal(_ number: Int32) {
+    private static func handleSignal(_ number: Int32, from sender: pid_t?) {
         for number in signals { signal(number, SIG_DFL) }
         if let will = unsafe context {
             will.box.seal()
-            let word = unsafe will.signalRecords + Int(number) * ExitStatusFile.statusBytes
-            unsafe _ = pwrite(will.file.descriptors.life, word, ExitStatusFile.statusBytes, 0)
+            let (life, count) = (will.file.descriptors.life, ExitStatusFile.statusBytes)
+            // A failed assertion raises this signal in the process itself.
+            if number == SIGABRT, unsafe hasWatchdog, sender == getppid() {
+                unsafe _ = pwrite(life, will.watchdogRecord, count, 0)
+            } else {
+                unsafe _ = pwrite(life, will.signalRecords + Int(number) * count, count, 0)
+            }
             if writeRecording(will) { unsafe _ = rename(will.from, will.to) }
         }
         raise(number)
@@ -95,6 +107,10 @@ extension PreviousExit {
         switch self {
         case .unknown, .clean: nil
         case .killed: "the previous run of this member did not shut down cleanly"
+        case .watchdog:
+            "systemd's watchdog ended the previous run of this member, which had not responded "
+                + "within WatchdogSec=. Look for a lack of CPU or memory, or a disk that stalls; "
+                + "otherwise keep '\(data)/\(DataDirectory.lastRecording)' for a bug report"
         case .signal(let number):
             "the previous run of this member crashed with signal \(number) "
                 + "(\(PreviousExit.name(of: number))). The flight recording is in "

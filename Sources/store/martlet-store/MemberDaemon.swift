@@ -75,10 +75,10 @@ final class MemberDaemon {
         let opened = try open(secrecy)
         runFile = opened.runFile
         if let words = opened.runFile.previousExit.startupMessage(in: options.data) {
-            if case .signal = opened.runFile.previousExit {
-                log.error(words)
-            } else {
+            if opened.runFile.previousExit == .killed {
                 log.notice(words)
+            } else {
+                log.error(words)
             }
         }
         for warning in opened.recoveryWarnings { log.warning(warning) }
@@ -100,6 +100,7 @@ final class MemberDaemon {
         try openListeners(opened.identity, shell, links, secrecy)
         try openMetricsServer(shell)
         watchdog = Watchdog(on: loop, notify)
+        unsafe CrashHandler.hasWatchdog = watchdog != nil
         log.info(
             "member '\(options.name)' (\(hex(opened.identity.member))) started",
             (name: "member", value: hex(opened.identity.member)),

@@ -153,7 +153,7 @@ extension MemberStorage {
     ) throws(StartupError) -> (Engine, doubt: String?) {
         let reach: StatePages.Scope =
             switch ending {
-            case .signal: .all
+            case .signal, .watchdog: .all
             case .killed, .unknown: .allIfSmall
             case .clean: .branches
             }
