@@ -1,12 +1,15 @@
 """The machines of the end-to-end story, and the operator's CLI beside them."""
 
+import contextlib
 import json
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
-from collections.abc import Callable
+import threading
+import time
+from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -15,6 +18,8 @@ from harness import Timeout, built_programs, until  # noqa: E402
 
 Result = TypeVar("Result")
 Word = str | pathlib.Path
+# Seconds until a wait is first mentioned, and between further mentions.
+FIRST_MENTION, NEXT_MENTION = 10, 60
 
 
 class StepFailed(Exception):
@@ -51,6 +56,31 @@ class Machines:
         self.cli: list[Word] = ["env", "-i", f"HOME={folder}", built_programs() / "martlet"]
         # Seconds to wait for a condition.
         self.timeout = 1200 if self.is_virtual else 90
+        self.is_waiting = False
+        # Why the condition that is waited for could last not be checked.
+        self.obstacle = ""
+
+    @contextlib.contextmanager
+    def waiting(self, what: str) -> Iterator[None]:
+        """Says what a long wait is for. The commands within a wait are not mentioned."""
+        if self.is_waiting:
+            yield
+            return
+        over, began = threading.Event(), time.monotonic()
+
+        def mention() -> None:
+            pause = FIRST_MENTION
+            while not over.wait(pause):
+                print(f"    waiting ({time.monotonic() - began:.0f} s) {what}{self.obstacle}", flush=True)
+                pause = NEXT_MENTION
+
+        self.is_waiting, self.obstacle = True, ""
+        threading.Thread(target=mention, daemon=True).start()
+        try:
+            yield
+        finally:
+            over.set()
+            self.is_waiting = False
 
     def control(self, *words: Word) -> None:
         """Runs a verb of the tool, with its progress on stderr."""
@@ -58,27 +88,33 @@ class Machines:
         expect(code == 0, f"'{words[0]}' of the machines exited with {code}")
 
     def on(self, name: str, *command: Word) -> str:
-        return run(*self.tool, "exec", name, *command).stdout
+        with self.waiting(f"for '{command[0]}' on {name}"):
+            return run(*self.tool, "exec", name, *command).stdout
 
     def martlet(self, *words: Word, check: bool = True) -> subprocess.CompletedProcess[str]:
         """The operator's CLI, on the machines' network."""
         timeout = [] if "--timeout" in words else ["--timeout", f"{self.timeout}s"]
-        command = [*self.tool, "outside", *self.cli, *words, *timeout]
-        # A busy emulated machine can miss the handshake's limit. Nothing was sent then.
-        for _ in range(3 if self.is_virtual and words[0] == "update" else 0):
-            done = run(*command, check=False)
-            if "no endpoint is reachable" not in done.stderr:
-                expect(done.returncode == 0 or not check, done.stdout + done.stderr)
-                return done
-        return run(*command, check=check)
+        with self.waiting(f"for 'martlet {shlex.join(str(word) for word in words)}'"):
+            return run(*self.tool, "outside", *self.cli, *words, *timeout, check=check)
 
     def query(self, *words: Word) -> Any:
         return json.loads(self.martlet(*words, "--json", "--timeout", "30s").stdout)
 
     def wait_for(self, what: str, probe: Callable[[], Result]) -> Result:
         """A probe that fails is repeated. Questions are costly for emulated machines, so they get few."""
+
+        def question() -> Result:
+            try:
+                answer = probe()
+            except StepFailed as error:
+                self.obstacle = f"; last: {str(error).strip().splitlines()[-1]}"
+                raise
+            self.obstacle = ""
+            return answer
+
         try:
-            return until(what, probe, self.timeout, retry_on=(StepFailed,), pause=2 if self.is_virtual else None)
+            with self.waiting(f"until {what}"):
+                return until(what, question, self.timeout, retry_on=(StepFailed,), pause=2 if self.is_virtual else None)
         except Timeout as error:
             raise StepFailed(str(error)) from None
 
