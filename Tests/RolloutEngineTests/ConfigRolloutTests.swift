@@ -78,6 +78,30 @@ import Wire
         #expect(cluster.rollout.writes.map(\.key).contains(SystemKeys.rolloutText))
     }
 
+    private mutating func keepTwoMembers() {
+        cluster.view.store!.members.removeLast()
+        (cluster.view.machines["m3"], cluster.view.updateRecords["m3"]) = (nil, nil)
+        cluster.view.apply(SystemKeys.provisioning + Array("m3".utf8), nil)
+        cluster.view.configRollout = nil
+    }
+
+    @Test mutating func twoMembersChangeOneAfterTheOther() throws {
+        keepTwoMembers()
+        #expect(cluster.plan().warnings.first?.hasPrefix("the store has two members") == true)
+        try cluster.start()
+        for name in ["w", "m2", "m1"] { try change(name) }
+        #expect(settle() == "complete")
+    }
+
+    @Test mutating func oneOfTwoMembersNeitherRebootsNorChangesWithoutTheOther() {
+        keepTwoMembers()
+        cluster.kind = .release
+        #expect(cluster.plan().blockers.contains { $0.hasSuffix("it needs a third member") })
+        cluster.kind = .config
+        cluster.view.store!.members[1].isStalled = true
+        #expect(cluster.plan().blockers.contains { $0.hasPrefix("'m1' cannot change") })
+    }
+
     @Test(arguments: ["m2:2380", "m2:2390", "m2:2385", "m2:2387"])
     mutating func aClosedPortFailsTheTrialAndUndoesTheOthers(port: String) throws {
         try change("w")

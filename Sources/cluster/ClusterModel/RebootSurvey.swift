@@ -59,6 +59,13 @@ package struct RebootSurvey: Equatable, Sendable {
             + (faults.isEmpty ? "it needs a third member" : faults.joined(separator: ", and "))
     }
 
+    /// The same for the trial of a cloud-config. That at most restarts a member, and reverts without
+    /// the store, so one of two members may try it while the other is healthy.
+    package func quorumObstacle(forConfigOf machine: String) -> String? {
+        let hasHealthyPeer = voters.contains { $0.machine != machine && $0.fault == nil }
+        return voters.count == 2 && hasHealthyPeer ? nil : quorumObstacle(for: machine)
+    }
+
     /// Why a trial boot would fail whatever the release.
     package func trialObstacle(for machine: String) -> String? {
         let fault = voters.first { $0.machine == machine }?.fault.map { "its store member \($0)" }

@@ -24,10 +24,10 @@ extension RolloutController {
         }
     }
 
-    private func quorumObstacle(for name: String) -> String? {
+    private var quorum: RebootSurvey {
         var survey = RebootSurvey()
         survey.voters = voters
-        return survey.quorumObstacle(for: name)
+        return survey
     }
 
     /// The addresses that peers cannot connect to; nil until that is known. A service stands for its
@@ -49,7 +49,7 @@ extension RolloutController {
         let awaited: String
         if cluster.machines[name] == nil {
             awaited = "to be online"
-        } else if let obstacle = quorumObstacle(for: name) {
+        } else if let obstacle = quorum.quorumObstacle(forConfigOf: name) {
             awaited = "to be allowed to change: \(obstacle)"
         } else if lock?.keepsUnits != true || lock?.wave != rollout.waveID || lock?.granted == 0 {
             awaited = "to take the reboot lock"
@@ -147,7 +147,7 @@ extension RolloutController {
             return
         }
         if machine.stage != .rebooting, time >= machine.since + RolloutLimits.recovery,
-            closed != nil, quorumObstacle(for: machine.name) == nil
+            closed != nil, quorum.quorumObstacle(for: machine.name) == nil
         {
             (machine.stage, machine.since) = (.rebooting, time)
             machine.request = RolloutRequestID(.reboot, in: rollout).text

@@ -12,7 +12,8 @@
 ///
 /// Invariants:
 /// - A machine changes only under the reboot lock, which only the machines of one wave share.
-/// - A member is alone in its wave, and changes only while the others keep the quorum.
+/// - A member is alone in its wave, and changes only while the others keep the quorum. The
+///   exceptions are an only member, and a cloud-config on one of two.
 /// - A wave begins, and a rollout completes, only while no application has a new problem.
 /// - A running rollout says what it waits for, and halts when that wait's deadline has passed.
 ///

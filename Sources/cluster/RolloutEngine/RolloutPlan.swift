@@ -80,10 +80,17 @@ package struct RolloutPlan {
         describe(workers: names.count { role(of: $0) == "worker" })
         checkCluster()
         addWaves(names)
+        if draft.kind == .config, voters.count == 2, names.contains(where: isMember) {
+            warnings.append(
+                "the store has two members, so it is unavailable while a change restarts one or cuts it off"
+            )
+        }
         if case .release(let release) = change {
             check(release, unreachable: unreachable, problems: view.problems(at: time))
         }
     }
+
+    private func isMember(_ name: String) -> Bool { voters.contains { $0.machine == name } }
 
     private func role(of name: String) -> String {
         voters.first { $0.machine == name }.map { $0.isLeader ? "leader" : "member" } ?? "worker"

@@ -84,8 +84,11 @@ struct WavePlanner {
         let service =
             state.drains == nil && isFirst
             ? nil : state.survey.serviceObstacle(for: name, moving: state.moving)
-        entry.obstacle =
-            state.survey.quorumObstacle(for: name) ?? service ?? (isFirst ? nil : sharing)
+        let quorum =
+            state.drains == nil
+            ? state.survey.quorumObstacle(forConfigOf: name)
+            : state.survey.quorumObstacle(for: name)
+        entry.obstacle = quorum ?? service ?? (isFirst ? nil : sharing)
         state.survey.goingDown.insert(name)
         return entry
     }
