@@ -16,6 +16,10 @@ package struct RuntimeOptions: Equatable, Sendable {
     /// `[X-Service]` never restart it.
     var startTimeout: Instant.Span { health?.serviceSections == nil ? Limits.proof : .forever }
 
+    /// Whether it is still started here when it has used up its attempts. `Retry=0` is never a
+    /// default: its author has said that the command must not be repeated.
+    var retriesForEver: Bool { !isJob && retry.attempts > 0 }
+
     /// The pause after this many failures in a row.
     func pause(after failures: Int) -> Instant.Span {
         let doubled = { (pause: Instant.Span, times: Int) in
