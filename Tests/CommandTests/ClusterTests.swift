@@ -49,6 +49,15 @@ import Testing
         #expect(lines.filter { $0.contains("auto-compaction") } == ["      \(expected)"])
     }
 
+    @Test(arguments: [true, false])
+    func theFirewallIsOnUnlessItIsDeclined(isOn: Bool) throws {
+        #expect(initialize(isOn ? [] : ["--no-firewall"]) == 0)
+        for name in ["member.yaml", "worker.yaml"] {
+            let config = try text("\(folder)/\(name)")
+            #expect(config.contains("  network: true\n  firewall: \(isOn)\n"))
+        }
+    }
+
     @Test func nothingIsOverwritten() throws {
         #expect(initialize() == 0)
         let before = try text(folder + "/member.yaml")

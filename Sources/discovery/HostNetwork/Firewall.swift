@@ -38,7 +38,7 @@ package struct Firewall: Equatable, Sendable {
             let reasons = needed.filter { $0.ports == opening.ports }.map(\.reason)
             return Entry(
                 ports: opening.ports, sources: opening.sources,
-                reason: (reasons + ["the cloud-config"]).joined(separator: "; "))
+                reason: (reasons + [FirewallOpening.reason]).joined(separator: "; "))
         }
         let replaced = Set(configured.map(\.ports))
         entries = needed.filter { !replaced.contains($0.ports) } + configured

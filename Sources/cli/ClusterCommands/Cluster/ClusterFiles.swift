@@ -16,12 +16,17 @@ struct ClusterFiles {
     let members: [ClusterMember]
     let sshKeys: [String]
     let storeOptions: [StoreOption]
+    let hasFirewall: Bool
     let token: JoinToken
     private let issuer: Issuer
     private let root: CertifiedKey
 
-    init(members: [ClusterMember], sshKeys: [String], storeOptions: [StoreOption], now: Int64) {
+    init(
+        members: [ClusterMember], sshKeys: [String], storeOptions: [StoreOption], hasFirewall: Bool,
+        now: Int64
+    ) {
         self.members = members
+        self.hasFirewall = hasFirewall
         self.sshKeys = sshKeys
         let compacts = storeOptions.contains { $0.key.hasPrefix("auto-compaction-") }
         self.storeOptions = storeOptions + (compacts ? [] : [.defaultCompaction])
@@ -66,7 +71,7 @@ struct ClusterFiles {
         if !sshKeys.isEmpty {
             lines += ["ssh_authorized_keys:"] + sshKeys.map { "  - \(quoted($0))" }
         }
-        lines += ["martlet:", "  network: true", "  firewall: true"]
+        lines += ["martlet:", "  network: true", "  firewall: \(hasFirewall)"]
         lines += ["  cluster:", "    role: \(role.rawValue)", "    members:"]
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")

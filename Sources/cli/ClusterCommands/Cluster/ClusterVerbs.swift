@@ -49,6 +49,9 @@ package struct ClusterInitVerb: Verb {
             valueName: "key=value"))
     package var storeOption: [String] = []
 
+    @Flag(help: "Leave the machines' firewall off, so that every port is open to the outside.")
+    package var noFirewall = false
+
     @Flag(help: "Do not install the credentials as ~/.config/martlet/config.")
     package var noInstall = false
 
@@ -93,7 +96,8 @@ package struct ClusterInitVerb: Verb {
         do {
             return ClusterFiles(
                 members: try ClusterMember.list(member), sshKeys: keys,
-                storeOptions: try StoreOption.list(storeOption), now: Validity.now)
+                storeOptions: try StoreOption.list(storeOption), hasFirewall: !noFirewall,
+                now: Validity.now)
         } catch {
             throw .usage(error.description)
         }

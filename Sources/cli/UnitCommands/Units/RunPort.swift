@@ -10,6 +10,8 @@ struct RunPort {
     let service: PortRange?
     /// The machine's ports that are opened in the firewall.
     let opened: PortRange?
+    /// For `--port`, the port that `--public` would open.
+    let clusterPort: UInt16?
 
     /// `PORT`, `HOST-PORT:PORT` or `auto:PORT`, for the cluster's own machines.
     init(port text: String) throws(CommandError) {
@@ -24,6 +26,7 @@ struct RunPort {
         publication = numbers[0] > 0 ? "\(numbers[0]):\(container)" : "\(container)"
         service = PortRange(container)
         opened = nil
+        clusterPort = numbers[0] > 0 ? numbers[0] : container
     }
 
     /// Docker's `[[ADDRESS:]HOST-PORT:]PORT[/PROTOCOL]`, where ports may be ranges. Without a host
@@ -52,5 +55,6 @@ struct RunPort {
         publication = isLoopback ? "\(address):\(ports)" : ports
         service = isLoopback || container.numbers.count > 1 ? nil : container
         opened = isLoopback ? nil : host
+        clusterPort = nil
     }
 }

@@ -1,5 +1,7 @@
 package import ArgumentParser
 internal import Base
+internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import UnitFiles
@@ -37,7 +39,8 @@ package struct RunVerb: Verb {
     @Option(
         help: ArgumentHelp(
             "Publish a port of the container on its machine: PORT, HOST-PORT:PORT or auto:PORT. "
-                + "Only with 'auto' can instances share a machine. May be repeated.",
+                + "Only with 'auto' can instances share a machine. The firewall keeps it closed to "
+                + "clients outside the cluster; see --public. May be repeated.",
             valueName: "port"))
     package var port: [String] = []
     @Option(
@@ -120,12 +123,24 @@ package struct RunVerb: Verb {
         try file.attachFiles(in: ".")
         guard dryRun else {
             try session.apply([file], noBlock: noBlock)
-            return
+            return noteClosedPorts(of: file, session)
         }
         try session.admit(file)
         session.print(
             Rendering.object([("unit", .string(unit.description)), ("text", .string(file.text))]),
             or: String(file.text.dropLast()))
+    }
+
+    /// The unit is running by now, so firewalls that cannot be read are no failure.
+    private func noteClosedPorts(of file: LocalUnitFile, _ session: CommandContext) {
+        let published = port.compactMap { try? RunPort(port: $0).clusterPort }
+        guard !published.isEmpty,
+            let view = try? session.read(ClusterReader([.machines, .network])).view
+        else { return }
+        let opened = UnitSpec(file.text, of: file.name).publicPorts
+        for closed in ClosedPort.all(among: published, public: opened, in: view) {
+            session.note("\(closed.sentence). To open it, add '--public \(closed.port)'".printable)
+        }
     }
 
     /// The values of `--env`, each as NAME=VALUE.
