@@ -82,6 +82,11 @@ package struct HostFacts: Equatable, Sendable {
         routes.filter { $0.link.hasPrefix("podman-") }.map(\.range)
     }
 
+    /// Whether containers run on podman's built-in network.
+    var hasBuiltInBridge: Bool {
+        routes.contains { $0.link == "podman0" && $0.range == AddressRange("10.88.0.0/16") }
+    }
+
     func hasTunnelRoute(_ range: AddressRange) -> Bool {
         routes.contains(LocalNetwork(link: ContainerNetwork.link, range: range))
     }

@@ -2,6 +2,7 @@
 ///
 /// - `HostNetwork` combines the settings, the cluster's records and what the shell observes.
 /// - `Tunnel` is the configuration of WireGuard and podman; `TunnelMonitor` probes the peers.
+/// - `PodmanNetworks` decides what podman's network files hold.
 /// - `ServiceRules` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///

@@ -62,9 +62,7 @@ package struct Tunnel: Equatable, Sendable {
 
     /// As `podman network create` would write it. That command refuses a subnet in which the machine
     /// has an address, and needs far more rights than the daemon has.
-    package var podmanNetwork: String {
-        let digits = String(subnet.first.number, radix: 16)
-        let id = String(String(repeating: digits, count: 10).prefix(64))
+    func podmanNetwork(id: String) -> String {
         let leases = NetworkLimits.dynamicHosts
         // This subnet is for the outside world and for published ports, and is not routed in tunnels.
         let prefix = "fd6d:6172:746d:\(String(subnet.first.number >> 8 & 0xFFFF, radix: 16))::"

@@ -113,12 +113,24 @@ final class NetworkKernel {
         }
         try balance(network.serviceRules(wanted))
         // These come last, so that a full disk does not keep the rules from changing.
-        try keep(
-            "/etc/containers/networks/\(wanted.subnet.podmanNetwork).json", wanted.podmanNetwork)
+        try keepPodmanNetworks(wanted, network.facts)
         try keep(NetworkKernel.podmanSettings, wanted.podmanSettings)
         try keep(ContainerNetwork.lastSubnetFile, wanted.subnet.description)
         try keep(ContainerNetwork.subnetFile, wanted.subnet.description)
         network.subnetInUse = wanted.subnet
+    }
+
+    private func keepPodmanNetworks(_ tunnel: Tunnel, _ facts: HostFacts) throws {
+        let folder = PodmanNetworks.folder
+        var files: [String: String] = [:]
+        for name in (try? SmallFile.names(in: folder)) ?? [] {
+            let bytes = try? SmallFile.read("\(folder)/\(name)", limit: 4_096)
+            files[name] = String(decoding: bytes ?? [], as: UTF8.self)
+        }
+        for change in PodmanNetworks(files: files, facts).changes(for: tunnel) {
+            let path = "\(folder)/\(change.file)"
+            if let text = change.text { try keep(path, text) } else { try SmallFile.remove(path) }
+        }
     }
 
     private func addLink(_ network: inout HostNetwork) throws {
