@@ -107,6 +107,13 @@ def test_has_no_package_manager(image):
     assert [name for name in programs if name.startswith(("apt", "dpkg", "debconf"))] == []
 
 
+def test_keeps_what_scripts_and_vendors_programs_had_in_a_release(image):
+    programs = {"ldconfig", "iconvconfig", "lslogins", "setterm", "zramctl", "isosize", "mii-tool", "mkfs.minix"}
+    libraries = {"libnsl.so.1", "libanl.so.1", "libhistory.so.8", "libthread_db.so.1", "pam_pwhistory.so"}
+    assert (programs | libraries | {"moduli"}) - {path.name for path in image.paths} == set()
+    assert "libc.so.6" in run("chroot", image.tree, "ldconfig", "--print-cache").stdout
+
+
 def test_no_needed_library_was_trimmed(image):
     binaries = [path for path in image.files if path.suffix != ".ko" and path.read_bytes().startswith(b"\x7fELF")]
     needed = set(re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", *binaries).stdout))
