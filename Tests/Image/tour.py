@@ -159,6 +159,19 @@ def test_the_container_that_compose_up_suggests_answers(terminal):
     assert "no problems" in terminal.enter("martlet health")
 
 
+def test_the_programs_are_where_the_first_readme_had_them(terminal):
+    assert (ROOT / ".build/release/martlet").samefile(terminal.enter("command -v martlet").strip())
+    assert "martlet-load" in terminal.enter("martlet-load --help")
+
+
+def test_the_name_podman_means_the_default_network(terminal):
+    def gateway(option):
+        command = f"martlet machine shell n1 -- podman run --rm {option} localhost/busybox busybox ip route"
+        return re.search(r"default via (\S+)", terminal.enter(command))[1]
+
+    assert gateway("--network podman") == gateway("")
+
+
 def main(output):
     with tempfile.TemporaryDirectory() as scratch:
         return run_tests(globals(), "tour", Terminal(pathlib.Path(output).read_text(), pathlib.Path(scratch)))

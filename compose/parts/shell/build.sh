@@ -13,14 +13,27 @@ readonly debug_flags=(-debug-info-format none --disable-index-store --disable-xc
 # Builds all programs, with the simulator and the load generator.
 build_debug() { build_programs debug "${debug_flags[@]}"; }
 
-# Builds only the programs that are in the package.
+# Builds only the programs that are in the package, and the load generator, which adds a few seconds.
 build_shipped() {
     local shipped
     shipped=$(find "$root/Sources" -mindepth 2 -maxdepth 2 -name 'martlet*' ! -path '*/Sources/testing/*' -printf '%f ')
-    MARTLET_TARGETS=$shipped build_debug
+    MARTLET_TARGETS="$shipped martlet-load" build_debug
 }
 
-build_release() { build_programs release -c release; }
+build_release() {
+    # SwiftPM would not replace a link of link_as_release whose target is gone.
+    [[ -e $root/.build/release ]] || rm -f "$root/.build/release"
+    build_programs release -c release
+}
+
+# Points .build/release at $binaries, because an earlier README puts that folder on the PATH. It is only
+# SwiftPM's link, which the next release build points back. is_debug_build looks behind it.
+link_as_release() {
+    local link=$root/.build/release
+    [[ ! $link -ef $binaries ]] || return 0
+    mkdir -p "$root/.build" && ln -sfnrT "$binaries" "$link" ||
+        say "warning: '$link' does not have the programs that run now; they are in '$binaries'"
+}
 
 # Builds all programs and the Swift tests; once during a run of compose/check.
 build_tests() {
