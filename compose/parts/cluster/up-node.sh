@@ -113,14 +113,20 @@ has_joined() {
         node_rig "$1" exec n1 test -e /etc/containers/containers.conf.d/60-martlet-network.conf
 }
 
+# Prints the folder with Debian's package busybox-static. Needs cache.sh.
+busybox_package() {
+    cached busybox sh -ec 'cd "$0"
+        apt-get -qq download busybox-static || { apt-get -qq update && apt-get -qq download busybox-static; }'
+}
+
 # A container image that needs no registry: Debian's busybox-static as localhost/busybox.
-import_busybox() (
+import_busybox() {
+    local downloaded
     ! node_rig "$1" exec n1 podman image exists localhost/busybox || return 0
-    download_busybox() { apt-get -qq download busybox-static >&2; }
-    cd "$1/overlay" && { download_busybox || { update_package_lists && download_busybox; }; } &&
-        dpkg-deb --fsys-tarfile busybox-static_*.deb |
+    downloaded=$(busybox_package) &&
+        dpkg-deb --fsys-tarfile "$downloaded"/busybox-static_*.deb |
         node_rig "$1" exec n1 podman import --quiet --change 'ENV PATH=/bin:/usr/bin' - localhost/busybox >&2
-)
+}
 
 replace_programs() {
     local folder=$1 package
