@@ -31,7 +31,9 @@ import Testing
     /// The checksum keeps damage from the messages behind it, so they are damaged before it is made.
     @Test func holdsOnDamagedBodies() {
         var random = RandomBody(seed: 5, name: "bodies")
-        let methods: [Wire.Method] = [.put, .range, .txn, .watch, .leaseList, .memberList, .peer]
+        let methods: [StoreWire.Method] = [
+            .put, .range, .txn, .watch, .leaseList, .memberList, .peer,
+        ]
         for round in 0..<2000 {
             let body = random.mutated(random.canonical(PeerMessage.descriptor))
             for type in [FrameType.request, .response] {
