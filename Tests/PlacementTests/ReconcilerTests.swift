@@ -419,7 +419,7 @@ private struct ReconcilerHarness {
         #expect(bench.take() == ["restart a.service"])
     }
 
-    @Test(arguments: ["", "Retry=1", "Retry=attempts=1 pause=0s", "Global=yes"])
+    @Test(arguments: ["", "Retry=0", "Retry=attempts=1 pause=0s", "Global=yes"])
     func aFailingUnitIsRetriedForEver(options: String) {
         var bench = ReconcilerHarness()
         bench.broken = ["a.service"]
@@ -449,11 +449,10 @@ private struct ReconcilerHarness {
         #expect(bench.reports["a.service"]?.isHopeless == true && bench.reconciler.due == .never)
     }
 
-    @Test(arguments: ["Type=oneshot", "Type=simple"])
-    func aUnitWithoutRetriesRunsOnce(type: String) {
+    @Test func aOneshotServiceWithoutRetriesRunsOnce() {
         var bench = ReconcilerHarness()
         bench.broken = ["a.service"]
-        bench.order("a.service", text: "[Service]\n\(type)\n[X-Martlet]\nRetry=0")
+        bench.order("a.service", text: "[Service]\nType=oneshot\n[X-Martlet]\nRetry=0")
         bench.settle()
         bench.now = bench.now + .seconds(3_600)
         bench.settle()

@@ -13,8 +13,8 @@ internal import UnitFiles
 ///   left running.
 /// - An assignment that is missing from the store stops nothing: the unit keeps running and is
 ///   reported.
-/// - A failed unit is started again for as long as it is assigned here, unless it is a job or has
-///   `Retry=0`.
+/// - A failed unit is started again for as long as it is assigned here, unless it is a job, or
+///   a oneshot service with `Retry=0`.
 /// - No unit is started before systemd has listed its units.
 /// - A unit with `Exclusive=` starts only while this machine holds its claim.
 /// - A unit counts as started, and can have ended, only after systemd has run its start job.

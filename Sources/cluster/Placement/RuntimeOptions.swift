@@ -7,6 +7,7 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var health: HealthPolicy?
     package var isExclusive = false
     package private(set) var isJob = false
+    private var isOneshot = false
     package var secrets: [String] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.
@@ -16,9 +17,9 @@ package struct RuntimeOptions: Equatable, Sendable {
     /// `[X-Service]` never restart it.
     var startTimeout: Instant.Span { health?.serviceSections == nil ? Limits.proof : .forever }
 
-    /// Whether it is still started here when it has used up its attempts. `Retry=0` is never a
-    /// default: its author has said that the command must not be repeated.
-    var retriesForEver: Bool { !isJob && retry.attempts > 0 }
+    /// Whether it is still started here when it has used up its attempts. A oneshot service with
+    /// `Retry=0` is a command that must not be repeated.
+    var retriesForEver: Bool { !isJob && !(isOneshot && retry.attempts == 0) }
 
     /// The pause after this many failures in a row.
     func pause(after failures: Int) -> Instant.Span {
@@ -43,6 +44,7 @@ package struct RuntimeOptions: Equatable, Sendable {
         health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
         isExclusive = unitSpec.isExclusive
         isJob = unitSpec.isJob
+        isOneshot = file.value("Service", "Type") == "oneshot"
         secrets = unitSpec.secrets
         image = UnitImage(unitSpec, text: text, of: name)
         runsContainers = file.settings.contains { setting in

@@ -231,9 +231,10 @@ package struct SchedulingOption: Sendable {
             name: "Retry",
             meaning: """
                 Restart a failed unit on the same machine up to 'attempts' times before it is \
-                rescheduled. A unit with no other place is restarted for ever, unless it is a job \
-                or 'attempts' is 0. The first delay is 'pause', and it doubles with each attempt, up \
-                to 30 seconds. The count is reset after ten minutes of healthy operation.
+                rescheduled. A unit with no other place is restarted for ever, unless it is a job, \
+                or has Type=oneshot and 'attempts' is 0. The first delay is 'pause', and it doubles \
+                with each attempt, up to 30 seconds. The count is reset after ten minutes of healthy \
+                operation.
                 """,
             values: """
                 attempts=N (0 to \(Limits.attempts)) and pause=DURATION; a leading bare number \
