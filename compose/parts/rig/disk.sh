@@ -38,9 +38,10 @@ unpack_image() {
     done
 }
 
-# make_disk NODE [CLOUD-CONFIG]
+# make_disk NODE [CLOUD-CONFIG]: the nodes share slot a, which nothing writes while it runs. See unshare_slot_a.
 make_disk() {
-    cp -a --reflink=auto "$rig"/.disk/* "$rig/$1/"
+    cp -a --reflink=auto "$rig"/.disk/{efi,slot-b} "$rig/$1/"
+    ln "$rig/.disk/slot-a" "$rig/$1/"
     [[ -z ${2:-} ]] || install -D -m 600 "$2" "$rig/$1/state/lib/martlet/provision/user-data"
 }
 

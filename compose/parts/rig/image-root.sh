@@ -35,8 +35,16 @@ mount_state() {
     for folder in home media mnt opt srv root; do mount --bind "$changes/$folder" "$tree/$folder"; done
 }
 
+# A node that runs from slot b may write slot a, and so needs a copy of its own.
+unshare_slot_a() {
+    [[ $slot == b && $node/slot-a -ef $rig/.disk/slot-a ]] || return 0
+    cp -a --reflink=auto "$node/slot-a" "$node/slot-a.new"
+    mv "$node/slot-a.new" "$node/slot-a"
+}
+
 mount_image_root() {
     require_matching_slot
+    unshare_slot_a
     mount_slot "$1"
     mount_state "$1"
     mount --bind "$node/efi" "$1/efi"

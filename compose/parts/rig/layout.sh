@@ -13,7 +13,7 @@
 #   NAME/console.log    its console
 #   NAME/boots.log      what its supervisor did
 #   NAME/state/         /var/lib/martlet; in mode image /var, the state partition
-#   NAME/efi/, NAME/slot-a, NAME/slot-b    mode image: its ESP and root slots
+#   NAME/efi/, NAME/slot-a, NAME/slot-b    mode image: its ESP and root slots; slot-a is a hard link until it boots slot b
 
 # The nodes share a /24 with the bridge, which is at .254.
 readonly most_nodes=253
