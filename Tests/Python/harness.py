@@ -1,7 +1,6 @@
 """The one way in which tests of processes wait, run and report. See "Writing a test" in docs/testing.md."""
 
 import contextlib
-import itertools
 import os
 import pathlib
 import re
@@ -17,8 +16,10 @@ from typing import Any, TypeVar
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Seconds until a wait fails. It is generous, for busy machines.
 PATIENCE = 120
-PAUSES = (0.02, 0.04, 0.08, 0.16, 0.25)
+SHORTEST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 IS_SOAK = bool(os.environ.get("MARTLET_SOAK"))
+# For the soak's stages that would otherwise repeat the check's tests.
+ONLY_SLOW = bool(os.environ.get("MARTLET_ONLY_SLOW"))
 # The file in which compose/parts/stages/lanes.sh collects the figures of a test file.
 COUNTS = os.environ.get("MARTLET_COUNTS")
 # The CLI as a word of a command line, or as a command of a shell script.
@@ -68,17 +69,19 @@ def until(
 ) -> Answer:
     """Asks until the answer is true, and returns it.
 
-    An error in `retry_on` counts as a false answer. A fixed `pause` is for benchmarks, which time the wait, and for
-    states that last only a moment.
+    An error in `retry_on` counts as a false answer. A pause is half as long as the wait so far, up to a second.
+    A fixed `pause` is for benchmarks, which time the wait, and for states that last only a moment.
     """
     patience = patience or PATIENCE
-    deadline = time.monotonic() + patience
-    pauses = itertools.chain(PAUSES, itertools.repeat(PAUSES[-1])) if pause is None else itertools.repeat(pause)
+    began = time.monotonic()
+    deadline = began + patience
     while time.monotonic() < deadline:
         with contextlib.suppress(*retry_on):
             if answer := question():
                 return answer
-        time.sleep(next(pauses))
+        now = time.monotonic()
+        growing = min(max((now - began) / 2, SHORTEST_PAUSE), LONGEST_PAUSE)
+        time.sleep(max(0, min(growing if pause is None else pause, deadline - now)))
     answer, seen = observe(question, retry_on)
     if not answer:
         raise Timeout(f"not within {patience} s: {what}; last seen:" + "".join(f"\n    {line}" for line in seen))
@@ -120,7 +123,7 @@ def throughout(what: str, question: Callable[[], object], seconds: float) -> Non
         assert question(), f"not for {seconds} s: {what}"
         return is_over
 
-    until(what, has_lasted, seconds + PATIENCE)
+    until(what, has_lasted, seconds + PATIENCE, pause=min(seconds / 10, 0.25))
 
 
 @contextlib.contextmanager
@@ -142,20 +145,50 @@ def slow(test: Test) -> Test:
     return test
 
 
+def needs(*earlier: Test) -> Callable[[Test], Test]:
+    """Names the earlier tests whose results a test builds on. They run whenever it does.
+
+    A slow test must name the quick ones, because the soak runs no others.
+    """
+
+    def mark(test: Test) -> Test:
+        vars(test)["needs"] = earlier
+        return test
+
+    return mark
+
+
+def with_needs(tests: Iterable[Test]) -> Iterator[Test]:
+    for test in tests:
+        yield test
+        yield from with_needs(vars(test).get("needs", ()))
+
+
 def collect(namespace: Mapping[str, Any]) -> list[Test]:
     """The functions named test_*, in the order of their file."""
     return [test for name, test in namespace.items() if name.startswith("test_") and callable(test)]
 
 
 def select(tests: Sequence[Test], names: Sequence[str] = ()) -> list[Test]:
-    """The tests whose names contain one of `names`. Without names, the slow ones are left to the soak."""
-    if not names:
-        left_out = [] if IS_SOAK else [test for test in tests if "is_slow" in vars(test)]
-        for test in left_out:
+    """The tests whose names contain one of `names`, and those that they need.
+
+    Without names, the slow ones are left to the soak.
+    """
+    slow_ones = [test for test in tests if "is_slow" in vars(test)]
+    if names:
+        chosen = [test for test in tests if any(name in test.__name__ for name in names)]
+        if not chosen:
+            sys.exit("no test has such a name")
+    elif ONLY_SLOW:
+        chosen = slow_ones
+    elif IS_SOAK:
+        chosen = list(tests)
+    else:
+        chosen = [test for test in tests if test not in slow_ones]
+        for test in slow_ones:
             print("soak", test.__name__.removeprefix("test_"), flush=True)
-        return [test for test in tests if test not in left_out]
-    named = [test for test in tests if any(name in test.__name__ for name in names)]
-    return named or sys.exit("no test has such a name")
+    wanted = list(with_needs(chosen))
+    return [test for test in tests if test in wanted]
 
 
 def run_tests(

@@ -64,7 +64,7 @@ def main(tests):
             print(f"skipped {os.path.basename(sys.argv[0])}: cannot make a network namespace")
             return
         environment = {key: value for key, value in os.environ.items()
-                       if key in ("MARTLET_SOAK", "MARTLET_COUNTS")
+                       if key in ("MARTLET_SOAK", "MARTLET_ONLY_SLOW", "MARTLET_COUNTS")
                        or not key.startswith(("MARTLET_", "ETCD")) and not key.lower().endswith("_proxy")}
         os.execvpe("unshare", [*network, sys.executable, *sys.argv], {**environment, "MARTLET_OWN_NETWORK": "1"})
     run("ip", "link", "set", "lo", "up")
