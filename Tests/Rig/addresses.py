@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from container_images import layer, save
-from image_nodes import add, main, node, reboot, rig, slow, until, up
+from image_nodes import add, main, needs, node, reboot, rig, slow, until, up
 from nodes import RIG, throughout
 from releases import FOLDER, MARTLET, cluster, martlet, query, sh, small_bundle
 from secure_cluster import join_status, journal, show
@@ -109,6 +109,7 @@ def test_machines_are_known_by_their_private_address_and_follow_a_change():
 
 
 @slow
+@needs(test_machines_are_known_by_their_private_address_and_follow_a_change)
 def test_the_cloud_config_overrides_the_address():
     sh("n2", "ip address add 10.99.0.2/24 dev eth0")
     set_key("n2", "worker", "10.99.0.0/24")

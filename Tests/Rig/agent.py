@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
 
 import json
 
-from nodes import node, online_machines, slow, unit, until, write
+from nodes import destructive, node, online_machines, slow, unit, until, write
 from secure_cluster import (
     MEMBERS,
     WORKER,
@@ -106,6 +106,7 @@ def test_a_bound_unit_returns_with_its_dependency():
 
 
 @slow
+@destructive
 def test_schedulers_follow_a_restore():
     assert start("early.service", SLEEP).returncode == 0
     operator("store", "backup", "/run/saved.backup")
@@ -140,6 +141,7 @@ def restore(backup):
 
 
 @slow
+@destructive
 def test_a_second_machine_with_one_machine_id_is_not_admitted():
     """The last test: n2 stays out of the cluster."""
     await_machines([*MEMBERS, WORKER])
@@ -154,4 +156,9 @@ def test_a_second_machine_with_one_machine_id_is_not_admitted():
     assert "n2" not in until("the machines are listed", lambda: online_machines("n3"))
 
 
-main(__doc__, globals(), worker=True)
+def cleanup():
+    node("n1", "rm", "-f", f"{UNITS}/needed.service", f"{UNITS}/gate.service", "/run/gate")
+    node("n1", "systemctl", "reset-failed")
+
+
+main(__doc__, globals(), cleanup)

@@ -12,7 +12,8 @@ import subprocess
 import sys
 import time
 
-from image_nodes import main, node, slot, slow, until, write
+from clusters import ONE_WITH_REGISTRY
+from image_nodes import destructive, main, needs, node, slot, slow, until, write
 from nodes import RIG, ROOT
 from releases import (
     FOLDER,
@@ -20,7 +21,6 @@ from releases import (
     STATE,
     await_event,
     bundle,
-    cluster,
     configure,
     delta,
     history,
@@ -37,7 +37,6 @@ LOADER = "/efi/EFI/BOOT/BOOTX64.EFI"
 
 
 def setup():
-    cluster(1)
     pem = FOLDER / "server.pem"
     request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=releases"]
     names = ["-addext", "subjectAltName=IP:10.99.0.254", "-keyout", pem, "-out", FOLDER / "ca.pem"]
@@ -47,6 +46,13 @@ def setup():
     server = subprocess.Popen(serve, stdout=subprocess.PIPE, start_new_session=True)
     atexit.register(os.killpg, server.pid, signal.SIGKILL)
     assert server.stdout.readline() == b"ready\n"
+
+
+def cleanup():
+    # With the default settings, the machine would reboot into what is installed.
+    configure("n1", "strategy = off")
+    martlet("update", "rollback", *N1)
+    sh("n1", "rm /etc/martlet/update.conf /etc/martlet/releases.crt; systemctl restart martlet-update")
 
 
 def status():
@@ -113,6 +119,7 @@ def test_a_proxy_and_a_rate_limit_are_used():
 
 
 @slow
+@needs(test_a_proxy_and_a_rate_limit_are_used)
 def test_a_download_continues_after_the_server_vanishes():
     for version, mode in (("5", "vanish"), ("6", "plain")):
         name = small_bundle(version).name
@@ -194,6 +201,7 @@ def follow_server(settings):
 
 
 @slow
+@destructive
 def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_fails():
     write("n1", "/etc/martlet/update-server.conf", "listen-https = 0.0.0.0\n")
     sh("n1", "systemctl enable --now martlet-update-server")
@@ -229,6 +237,7 @@ def test_the_server_halts_and_the_machine_does_not_retry():
 
 
 @slow
+@destructive
 def test_a_signed_release_rotates_the_key_and_updates_the_boot_loader():
     new_key, signed = FOLDER / "new.pem", FOLDER / "rotation.update"
     subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", new_key], check=True)
@@ -250,4 +259,4 @@ def test_a_signed_release_rotates_the_key_and_updates_the_boot_loader():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), setup, cluster=ONE_WITH_REGISTRY, cleanup=cleanup)

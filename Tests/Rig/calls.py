@@ -10,6 +10,7 @@ import subprocess
 import time
 
 from nodes import NODES, PATIENCE, RIG, leader, main, node, online_machines, rig, settle, slow, until, write
+from nodes import start_schedulers
 
 # What a machine of a cluster without certificates says to the others.
 LISTEN = """\
@@ -39,14 +40,24 @@ def martlet(name, *words, check=True, stdin=None):
     return node(name, "timeout", "120", "martlet", *words, check=check, stdin=stdin)
 
 
-def begin():
-    """The scheduler on all nodes, and a unit that talks; the node where it is."""
+def setup():
     settle()
     for name in NODES:
         write(name, "/etc/systemd/system/martlet-scheduler.service.d/listen.conf", LISTEN.format(number=name[1:]))
         node(name, "systemctl", "daemon-reload")
         node(name, "systemctl", "restart", "martlet-scheduler.service")
-    until("all machines are there", lambda: online_machines("n1") == NODES)
+
+
+def cleanup():
+    for name in NODES:
+        node(name, "rm", "-r", "/etc/systemd/system/martlet-scheduler.service.d")
+        node(name, "systemctl", "daemon-reload")
+        node(name, "systemctl", "restart", "martlet-scheduler.service")
+
+
+def begin():
+    """The scheduler on all nodes, and a unit that talks; the node where it is."""
+    start_schedulers()
     write("n1", "/srv/talker.service", TALKER)
     martlet("n1", "unit", "start", "/srv/talker.service")
     return until("the talker runs", home)
@@ -236,4 +247,4 @@ def test_certificates_keep_outsiders_away():
     settle()
 
 
-main(__doc__, globals())
+main(__doc__, globals(), setup, cleanup)

@@ -7,7 +7,7 @@ import base64
 import json
 import re
 
-from nodes import node, rig, run_file, service_conditions, slow, until, write
+from nodes import needs, node, rig, run_file, service_conditions, slow, until, write
 from secure_cluster import (
     FOLDER,
     MEMBERS,
@@ -131,6 +131,7 @@ def test_three_members_form_a_cluster():
     assert martlet("n2", "store", "get", "x", *without_certificate, check=False).returncode == 1
 
 
+@needs(test_three_members_form_a_cluster)
 def test_a_worker_joins_and_runs_a_unit_with_a_secret():
     provision(WORKER, cloud_config("worker"))
     await_joined(WORKER)
@@ -188,6 +189,7 @@ def test_every_machine_returns_after_a_power_cut():
     until("the unit runs again", lambda: show(WORKER, "web.service", "ActiveState") == "active", patience=60)
 
 
+@needs(test_a_worker_joins_and_runs_a_unit_with_a_secret)
 def test_a_worker_loses_a_secret_with_its_unit():
     operator("unit", "destroy", "web.service", "--yes")
     until("the secret is denied", lambda: is_denied("store", "get", "--base64", encoded("secrets/password")))
@@ -230,6 +232,7 @@ def test_a_wrong_token_is_refused_on_both_sides():
     await_members_log("refused 'n5' at 10.99.0.5: the token belongs to another cluster")
 
 
+@needs(test_three_members_form_a_cluster)
 def test_a_member_that_is_not_listed_joins_later():
     provision(SPARE, cloud_config("member"))
     await_joined(SPARE)
@@ -258,6 +261,7 @@ def test_the_ca_is_rotated():
 
 
 @slow
+@needs(test_a_worker_loses_a_secret_with_its_unit, test_a_member_that_is_not_listed_joins_later)
 def test_certificates_are_renewed_without_a_restart():
     for name in [*MEMBERS, SPARE]:
         node(name, "sh", "-c", "echo 'certificate-lifetime = 20s' >>/etc/martlet/provision.conf")

@@ -2,20 +2,19 @@
 
 import json
 
-from application import SETTINGS
-from container_images import PROBE, push, serve_registry
+from clusters import TWO_WITH_REGISTRY
+from container_images import PROBE
 from image_nodes import main, node, slow, until
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, martlet, query, sh
 
 WAIT = ["sh", "-c", "trap exit TERM; sleep 999 & wait", "sh"]
 SERVE = ["sh", "-c", "trap exit TERM; hostname >/app/index.html; httpd -h /app; sleep 999 & wait"]
 WORDS = ["", ";", "a ; b", "\\;", "a\\.b", "it's", '"', "$HOME", "${HOME}", "%n", "100%", "é\n", " end\\"]
 
 
-def setup():
-    cluster(1, workers=1, settings=SETTINGS)
-    serve_registry()
-    push("cases/probe:1")
+def cleanup():
+    for name in ("n1", "n2"):
+        node(name, "podman", "volume", "prune", "--force")
 
 
 def start(project, services, files=None, **others):
@@ -143,4 +142,4 @@ def test_podman_takes_the_other_options():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

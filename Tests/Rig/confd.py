@@ -58,5 +58,12 @@ def test_v2_access_is_enough_after_a_revocation():
     until("render notes it", lambda: (done := render()).stdout == '"inn" 0' and "the v3 keys" in done.stderr)
 
 
+def cleanup():
+    node(WORKER, "systemctl", "stop", UNIT)
+    node(WORKER, "rm", "-r", ROOT)
+    operator("store", "role", "revoke", "worker", "read", "--tree", "--prefix", "/app")
+    operator("keys", "rm", "--recursive", "--yes", "/app")
+
+
 if __name__ == "__main__":
-    main(__doc__, globals(), worker=True)
+    main(__doc__, globals(), cleanup)

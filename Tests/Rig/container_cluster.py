@@ -1,7 +1,8 @@
 """A web tier and its database as Quadlet files, as fleet units and as Kubernetes manifests, on three members."""
 
-from container_images import PROBE, REGISTRY, fetch, push, save, start
-from image_nodes import main, node, rig, slow, until
+from clusters import FOUR_WITH_REGISTRY
+from container_images import PROBE, REGISTRY, fetch, push, save
+from image_nodes import destructive, main, node, rig, slow, until
 from nodes import ROOT, service_conditions
 from releases import martlet, query, sh
 
@@ -35,6 +36,14 @@ kind: Service
 metadata: {{name: checked}}
 spec: {{selector: {{app: checked}}, ports: [{{port: 8085, targetPort: 80}}]}}
 """
+
+
+def setup():
+    martlet("machine", "cordon", "n4")
+
+
+def cleanup():
+    sh("n1", "podman volume rm diary")
 
 
 def inside(unit, *words):
@@ -167,16 +176,16 @@ def test_a_restart_fails_if_the_container_exits_at_once():
 [Container]
 Image={PROBE}
 Exec=sh -c "test ! -e /data/broken || exit 1; exec sleep 999"
-Volume=notes:/data
+Volume=diary:/data
 StopTimeout=0
 [X-Fleet]
 MachineID=n1
 """
-    martlet("unit", "start", save("notes.container", text))
-    martlet("unit", "restart", "notes")
-    inside("notes", "touch", "/data/broken")
-    assert "'notes.service'" in martlet("unit", "restart", "notes", code=1).stderr
-    martlet("unit", "destroy", "--yes", "notes")
+    martlet("unit", "start", save("diary.container", text))
+    martlet("unit", "restart", "diary")
+    inside("diary", "touch", "/data/broken")
+    assert "'diary.service'" in martlet("unit", "restart", "diary", code=1).stderr
+    martlet("unit", "destroy", "--yes", "diary")
 
 
 @slow
@@ -204,6 +213,7 @@ def test_probes_of_an_imported_pod():
 
 
 @slow
+@destructive
 def test_the_shop_runs_three_ways_and_survives_the_loss_of_a_machine():
     for name in ("n1", "n3"):
         martlet("machine", "cordon", name)
@@ -224,4 +234,4 @@ def test_the_shop_runs_three_ways_and_survives_the_loss_of_a_machine():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=lambda: start(3))
+    main(__doc__, globals(), setup, cluster=FOUR_WITH_REGISTRY, cleanup=cleanup)

@@ -7,24 +7,15 @@ import sys
 
 from image_nodes import node, rig, write
 from nodes import ROOT, rig_folder, until
-from releases import FOLDER, cluster, martlet
+from releases import FOLDER, cluster
 
 sys.path.insert(0, str(ROOT / "compose" / "parts" / "images"))
 import registry
 
 REGISTRY = "10.99.0.254:5000"
 PROBE = f"{REGISTRY}/cases/probe:1"
-SETTINGS = f"""\
-#cloud-config
-write_files: [{{path: /etc/environment, content: "COREOS_PRIVATE_IPV4=$private_ipv4\\n"}}]
-martlet:
-  discovery: {{anonymous: read-write}}
-  scheduler: {{label: role=edge}}
-  registries:
-    - {{host: "{REGISTRY}", insecure: true}}
-    - {{host: "127.0.0.1:5000", insecure: true}}
-    - {{host: "10.99.0.254:5001", insecure: true}}
-"""
+HOSTS = (REGISTRY, "127.0.0.1:5000", "10.99.0.254:5001")
+REGISTRIES = "registries: " + json.dumps([{"host": host, "insecure": True} for host in HOSTS])
 # Answers with the page of the database, whose address is in $DB or in the key /shop/db.
 CGI = b"""\
 #!/bin/sh
@@ -53,12 +44,19 @@ def serve_registry():
     until("the registry has web:1", lambda: f"{REGISTRY}/web:1 " in (rig_folder() / "spawn.log").read_text())
 
 
-def start(count):
-    cluster(count)
+def start_plain(members, workers=0, settings=(), more=""):
+    """Boots a cluster that may pull from the registry, which then also has PROBE."""
+    cluster(members, workers, [REGISTRIES, *settings], more=more)
     serve_registry()
-    for tag in ("1", "latest"):
-        push(f"cases/probe:{tag}")
-    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all", "--soak", "1s")
+    push("cases/probe:1")
+
+
+def start(count, workers=0):
+    """The same with what the units of Tests/Cases expect of a machine."""
+    environment = 'write_files: [{path: /etc/environment, content: "COREOS_PRIVATE_IPV4=$private_ipv4\\n"}]\n'
+    settings = ["discovery: {anonymous: read-write}", "scheduler: {label: role=edge}"]
+    start_plain(count, workers, settings, environment)
+    push("cases/probe:latest")
 
 
 def save(name, text):

@@ -3,7 +3,8 @@
 import re
 import sys
 
-from container_images import PROBE, REGISTRY, push, registry, save, start
+from clusters import ONE_WITH_REGISTRY
+from container_images import PROBE, REGISTRY, push, registry, save
 from image_nodes import main, node, rig, slow, until, write
 from nodes import ROOT
 from releases import martlet
@@ -30,10 +31,13 @@ def set_password(password):
 
 
 def setup():
-    start(1)
     rig("outside", sys.executable, __file__, "--push-cli")
     rig("spawn", sys.executable, ROOT / "Tests/Rig/guarded_registry.py", "5002", REGISTRY, set_password("first"))
     martlet("provision", "apply", save("recipe.yaml", recipe()), "--machines", "all", "--soak", "1s")
+
+
+def cleanup():
+    martlet("provision", "rollback", "--machines", "all", "--soak", "1s")
 
 
 def test_a_changed_password_is_fetched_for_the_next_pull():
@@ -80,4 +84,4 @@ if sys.argv[1:] == ["--push-cli"]:
     files = registry.root_file_system(files={"bin/aws": CLI})
     registry.push(REGISTRY, "aws-cli", "1", registry.image(files, {"Env": ["PATH=/bin"], "Entrypoint": ["aws"]}))
 elif __name__ == "__main__":
-    main(__doc__, globals(), setup=setup)
+    main(__doc__, globals(), setup, cluster=ONE_WITH_REGISTRY, cleanup=cleanup)

@@ -3,7 +3,8 @@
 import json
 import subprocess
 
-from container_images import PROBE, REGISTRY, aci_files, fetch, install, push, start
+from clusters import ONE_WITH_REGISTRY
+from container_images import PROBE, REGISTRY, aci_files, fetch, install, push
 from image_nodes import main, node, slow, until, write
 from nodes import RIG, ROOT
 from releases import FOLDER
@@ -36,7 +37,6 @@ def refuses(port):
 
 
 def setup():
-    start(1)
     for case in CASES.iterdir():
         write("n1", f"/etc/systemd/system/{case.name}", case.read_text())
     # The cases have their registry on the loopback.
@@ -44,6 +44,15 @@ def setup():
     install("n1", "registry.service", f"[Service]\nExecStart=/usr/lib/systemd/systemd-socket-proxyd {REGISTRY}\n")
     run("systemctl", "start", "registry.socket")
     run("sh", "-c", f"docker pull {PROBE} && docker tag {PROBE} probe:1 && etcdctl set /shop/shift late")
+
+
+def cleanup():
+    units = [case.name for case in CASES.iterdir()]
+    units += [f"{name}.service" for name in ("registry", "ends", "plain", "stopped", "silent")]
+    units += ["registry.socket", "silent.socket"]
+    run("systemctl", "stop", *(unit for unit in units if "@" not in unit), check=False)
+    run("rm", "-f", *(f"/etc/systemd/system/{unit}" for unit in units))
+    run("sh", "-ec", "systemctl daemon-reload; systemctl reset-failed; podman rm --all --force --volumes --time 0")
 
 
 def test_front_and_its_link():
@@ -187,4 +196,4 @@ def test_a_pull_from_a_silent_registry_ends():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=setup)
+    main(__doc__, globals(), setup, cluster=ONE_WITH_REGISTRY, cleanup=cleanup)

@@ -2,7 +2,8 @@
 
 import json
 
-from container_images import PROBE, save, start
+from clusters import ONE_WITH_REGISTRY
+from container_images import PROBE, save
 from image_nodes import main, node, until, write
 from releases import martlet, sh
 
@@ -107,5 +108,9 @@ def test_docker_and_rkt():
     assert "".join(f"<{word}>" for word in WORDS) in node("n1", *rkt).stdout
 
 
+def cleanup():
+    node("n1", "podman", "rm", "--all", "--force", "--time", "0")
+
+
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=lambda: start(1))
+    main(__doc__, globals(), cluster=ONE_WITH_REGISTRY, cleanup=cleanup)

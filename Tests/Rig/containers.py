@@ -4,22 +4,17 @@ n1 to n3 are members and n4 is a worker. One instance runs on the store's leader
 worker. Run by `compose/check`; alone: `python3 Tests/Rig/containers.py [TEST …]`.
 """
 
-import contextlib
-import json
-import os
-import pathlib
-import signal
 import subprocess
-import tempfile
 import time
 
-from image_nodes import add, boot_id, main, node, rig, slow, until, up, write
-from nodes import RIG, ROOT, built_programs, is_unknown_name
+from clusters import FOUR_WITH_REGISTRY
+from image_nodes import boot_id, main, node, slow, until, write
+from nodes import RIG, ROOT, is_unknown_name
+from releases import leadership, martlet
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
 EXAMPLE = ROOT / "services" / "examples" / "web-container@.service"
-MARTLET = built_programs() / "martlet"
 ROUTE = "http://127.1.0.1/"
 NAME = "web.service.martlet"
 
@@ -31,8 +26,6 @@ exec 3<>"/dev/tcp/$1/8080" && mkfifo /run/go && read -r </run/go && rm /run/go &
     printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3 && tail -n 1 <&3
 """
 
-cleanup = contextlib.ExitStack()
-folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
 # The member that runs an instance, and one that runs the clients.
 roles = {}
 
@@ -41,38 +34,8 @@ def address(name):
     return f"10.99.0.{name[1:]}"
 
 
-def martlet(*words, check=True):
-    """The operator's command line, outside of the machines."""
-    config = f"MARTLET_CONFIG={folder}/cluster/config"
-    return rig("outside", "env", config, "timeout", "90", str(MARTLET), *words, check=check)
-
-
-def form_cluster():
-    members = [f"--member={name}={address(name)}" for name in MEMBERS]
-    command = [MARTLET, "cluster", "init", folder / "cluster", *members]
-    subprocess.run(command, env={"HOME": str(folder)}, stdout=subprocess.DEVNULL, check=True)
-    up(len(MEMBERS), (folder / "cluster" / "member.yaml").read_text())
-    add(WORKER, (folder / "cluster" / "worker.yaml").read_text())
-
-
-def start_registry():
-    serve = [ROOT / "compose" / "parts" / "images" / "registry.py", "serve", "10.99.0.254:5000", folder / "registry"]
-    registry = subprocess.Popen([RIG, "outside", *serve], stdout=subprocess.PIPE, start_new_session=True)
-    cleanup.callback(os.killpg, registry.pid, signal.SIGTERM)
-    assert b"/web:1" in registry.stdout.readline()
-
-
 def setup():
-    form_cluster()
-    start_registry()
-
-    def all_joined():
-        listed = json.loads(martlet("machine", "list", "--json", check=False).stdout or "[]")
-        return {row["machine"] for row in listed if row["there"]} == {*MEMBERS, WORKER}
-
-    until("all machines are there", all_joined, patience=120)
-    until("the cluster is healthy", lambda: martlet("status", check=False).returncode == 0, patience=60)
-    roles["member"] = json.loads(martlet("status", "--wait", "--json").stdout)["leader_name"]
+    roles["member"], _ = leadership()
     others = [name for name in MEMBERS if name != roles["member"]]
     roles["client"] = others[0]
     for name in others:
@@ -115,7 +78,7 @@ def reboot_under_load(victim):
             before = boot_id(victim)
             node(victim, "systemctl", "reboot", check=False)
             others = {address(host) for host in hosts - {victim}}
-            until("only the other instance is in DNS", lambda: resolved(client) == others)
+            until("only the other instance is in DNS", lambda: resolved(client) == others, pause=0.25)
             node(client, "sh", "-c", "echo >/run/go")
             assert slow_client.stdout.read() == f"{victim}\n", "an open connection is served to its end"
         drained = time.monotonic()
@@ -160,5 +123,4 @@ def test_a_destroyed_unit_leaves_no_container():
     until("DNS denies the name", lambda: is_unknown_name(roles["client"], NAME))
 
 
-with cleanup:
-    main(__doc__, globals(), setup=setup)
+main(__doc__, globals(), setup, cluster=FOUR_WITH_REGISTRY)

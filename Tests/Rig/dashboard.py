@@ -5,13 +5,13 @@ import shutil
 import subprocess
 
 from browser import curl
+from clusters import FOUR
 from dashboard_pages import browser, picture, serve
-from image_nodes import main, node, rig, slow, until, write
+from image_nodes import destructive, main, needs, node, rig, slow, until, write
 from releases import (
     FOLDER,
     MARTLET,
     bundle,
-    cluster,
     command,
     configure,
     delta,
@@ -50,7 +50,6 @@ def sign_in(user, password="opensesame"):
 
 
 def setup():
-    cluster(3, 1, settings=["firewall: {open: [2388, 2389]}"])
     (FOLDER / "password").write_text("opensesame\n")
     for user, mode in (("viewer", "read"), ("operator", "readwrite"), ("stranger", None)):
         martlet("store", "role", "add", user)
@@ -61,6 +60,16 @@ def setup():
     (FOLDER / "web@.service").write_text(WEB)
     martlet("unit", "start", FOLDER / "web@.service")
     write("n1", "/etc/martlet/update-server.conf", "dashboard = 0.0.0.0:2389\n")
+
+
+def cleanup():
+    for user in ("viewer", "operator", "stranger"):
+        martlet("store", "user", "delete", user, "--yes")
+        martlet("store", "role", "delete", user, "--yes")
+    for kind, name in (("group", "stable"), ("channel", "stable"), ("release", "2")):
+        martlet("update-server", "remove", kind, name)
+    node("n1", "rm", "/etc/martlet/update-server.conf")
+    node("n2", "rm", "-r", "/var/lib/ledger")
 
 
 def test_the_cli_serves_the_dashboard_and_signs_in_once():
@@ -216,6 +225,8 @@ def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
 
 
 @slow
+@needs(test_the_cli_serves_the_dashboard_and_signs_in_once)
+@destructive
 def test_a_rollout_is_followed_to_its_end():
     page = browser()
     page.open(f"{URL}#/releases")
@@ -259,7 +270,9 @@ def test_a_crashed_machine_turns_red():
         assert page.run("return document.documentElement.scrollWidth") <= 360, name
     picture("narrow")
     assert page.errors() == [] and "owned" not in page.run("return document.title")
+    rig("start", victim)
+    page.sees("The cluster is healthy")
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=setup)
+    main(__doc__, globals(), setup, cluster=FOUR, cleanup=cleanup)

@@ -5,7 +5,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/examples.py [TEST …]`.
 
 import json
 
-from nodes import NODES, ROOT, main, node, online_machines, settle, slow, until, write
+from nodes import NODES, ROOT, destructive, main, node, online_machines, settle, slow, until, write
 
 EXAMPLES = ROOT / "services" / "examples"
 
@@ -83,6 +83,7 @@ def test_logs_are_shipped_from_every_machine():
 
 
 @slow
+@destructive
 def test_a_database_runs_once_on_the_disks_it_wants():
     begin()
     martlet("machine", "label", "n2", "disk=ssd")

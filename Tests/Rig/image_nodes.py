@@ -1,7 +1,8 @@
 """Helpers for tests on nodes that boot the image.
 
 A test file defines functions named test_*, and ends with `main(__doc__, globals())`. The tests run
-in the order of the file. They call `up` themselves, or share a rig that `main(..., setup=...)` starts.
+in the order of the file. They call `up` themselves, or share a rig that `main(..., setup=...)` starts,
+or name one of clusters.py, which other files use too.
 """
 
 import functools
@@ -9,10 +10,11 @@ import subprocess
 import tempfile
 from contextlib import contextmanager
 
-from nodes import ROOT, node, rig, slow, until, write
+from nodes import ROOT, destructive, needs, node, rig, slow, until, write
 from nodes import run_file as main
 
 __all__ = ["add", "boot_id", "image", "main", "node", "reboot", "rig", "slot", "slow", "until", "up", "write"]
+__all__ += ["destructive", "needs"]
 
 
 @functools.cache

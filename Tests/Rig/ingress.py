@@ -2,12 +2,13 @@
 
 import acme
 from acme import await_domain, curl, domain
+from clusters import TWO_WITH_REGISTRY
 from container_images import save
-from image_nodes import main, node, reboot, rig, slow, until, write
+from image_nodes import main, needs, node, reboot, rig, slow, until, write
 from ingress_sites import ECHO, FILES, running, unit
 from network_checks import await_health, listed_ports
 from nodes import rig_command, throughout
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, martlet, query, sh
 
 N1, N2, FLOATING = "10.99.0.1", "10.99.0.2", "10.99.0.100"
 UNITS = "martlet-discovery@ingress martlet-haproxy"
@@ -15,10 +16,15 @@ SPREAD = "[X-Martlet]\nCount=2\nConflicts=shop:web@*.service"
 
 
 def setup():
-    cluster(1, workers=1)
     for name in ("n1", "n2"):
         for path, text in FILES.items():
             write(name, path, text)
+
+
+def cleanup():
+    martlet("ingress", "configure", "--machines", "default", "--acme-directory", "none")
+    martlet("machine", "label", "n1", "role=", "martlet.test=")
+    until("the ingress has stopped", lambda: states("n1") == states("n2") == ["inactive"] * 2)
 
 
 def start(name, *words, namespace="shop", code=0, **options):
@@ -80,6 +86,7 @@ def test_another_namespace_or_a_host_port_is_refused():
     assert "host port 443" in martlet("unit", "submit", proxy, code=1).stderr
 
 
+@needs(test_a_local_name_is_served_without_an_order)
 def test_one_machine_orders_and_another_answers_the_challenge():
     update("api.service", "api", "shop.test/api")
     start("ws.service", "", "ws.shop.test", command=ECHO)
@@ -93,6 +100,7 @@ def test_one_machine_orders_and_another_answers_the_challenge():
     assert query("secret", "list") == []
 
 
+@needs(test_one_machine_orders_and_another_answers_the_challenge)
 def test_no_change_fails_a_request():
     old = domain("shop.test")["certificate"]["id"]
     with client("load", "shop.test", acme.ROOT, N1, N2) as answers, client("idle", "shop.test", acme.ROOT, N2) as idle:
@@ -119,6 +127,7 @@ def test_a_failed_order_is_reported_and_the_operators_certificate_replaces_it():
 
 
 @slow
+@needs(test_no_change_fails_a_request)
 def test_a_machine_that_cannot_write_its_files_follows_the_instances():
     config = "/var/lib/martlet/ingress/haproxy.cfg"
     daemon = "nsenter --mount --target $(systemctl show -P MainPID martlet-discovery@ingress)"
@@ -135,6 +144,7 @@ def test_a_machine_that_cannot_write_its_files_follows_the_instances():
 
 
 @slow
+@needs(test_no_change_fails_a_request)
 def test_it_serves_its_last_state_after_a_reboot_without_the_store():
     await_health()
     sh("n1", "systemctl stop martlet-store.socket martlet-store@n1")
@@ -150,6 +160,7 @@ def floating_holders(*names):
 
 
 @slow
+@needs(test_no_change_fails_a_request)
 def test_the_floating_address_leaves_a_machine_that_crashes():
     martlet("ingress", "configure", "--floating-address", FLOATING, "--machines", "martlet.test!=off")
     martlet("machine", "label", "n1", "martlet.test=off")
@@ -173,6 +184,7 @@ def test_the_floating_address_leaves_a_machine_that_crashes():
 
 
 @slow
+@needs(test_no_change_fails_a_request)
 def test_a_machine_whose_port_is_taken_says_so():
     sh("n2", "systemctl stop martlet-haproxy.path martlet-haproxy; systemd-run -u other ncat -kl 443")
     until("the port is taken", lambda: sh("n2", "ss -Hltn sport = :443"))
@@ -183,6 +195,7 @@ def test_a_machine_whose_port_is_taken_says_so():
 
 
 @slow
+@needs(test_no_change_fails_a_request)
 def test_a_route_on_port_80_works_beside_it():
     start("routed.service", "routed", "", "Meta.Route=127.1.0.1:80")
     until("the route is open", lambda: node("n2", "curl", "-s", "127.1.0.1", check=False).stdout == "routed")
@@ -201,4 +214,4 @@ def test_a_machine_that_is_no_ingress_machine_has_no_process_no_port_and_no_key(
     until("n1 has stopped", lambda: states("n1") == ["inactive"] * 2)
 
 
-main(__doc__, globals(), setup)
+main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

@@ -6,8 +6,8 @@ Run by `compose/check`; alone: `python3 Tests/Rig/members.py [TEST …]`.
 import json
 import subprocess
 
-from nodes import (NODES, RIG, ROOT, get, is_active, leader, main, main_pid, node, others, properties, put,
-                   restarted, rig, service_conditions, settle, slow, unit, until, write)
+from nodes import (NODES, RIG, ROOT, destructive, get, is_active, leader, main, main_pid, node, others, properties,
+                   put, restarted, rig, service_conditions, settle, slow, unit, until, write)
 
 JOINING = """\
 name = {name}
@@ -186,6 +186,7 @@ def test_a_node_is_powered_off_and_comes_back():
     assert get(victim, "power") == "off"
 
 
+@destructive
 def test_a_removed_member_stays_down_until_it_joins_anew():
     leads = settle()
     victim, other = others(leads)
@@ -317,6 +318,7 @@ def test_routes_of_the_kernel_outlive_a_restart():
     node("n1", "systemctl", "stop", "shop.service")
 
 
+@destructive
 def test_a_container_has_the_cluster_on_its_own_loopback():
     settle()
     node("n1", "systemctl", "start", "martlet-discovery.service")

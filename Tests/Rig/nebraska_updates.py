@@ -4,7 +4,8 @@ import json
 import shutil
 
 from automatic_updates import N1, WEB, await_staged, check, requests, setup, slots
-from image_nodes import main, reboot, rig, slow, until
+from clusters import ONE_WITH_REGISTRY
+from image_nodes import destructive, main, reboot, rig, slow, until
 from releases import FOLDER, bundle, martlet, sh, small_bundle
 
 SERVER = f"server = {WEB}/nebraska\ndownload-timeout = 10m"
@@ -42,6 +43,7 @@ def test_a_download_continues_after_a_power_cut():
 
 
 @slow
+@destructive
 def test_the_update_is_complete_only_after_its_boot_even_if_that_event_is_lost():
     assert "version 2.0.0 is available" in check(SERVER).stdout
     publish("2.0.0", lost=["3/2"])
@@ -67,4 +69,4 @@ def test_a_withdrawn_release_does_not_block_the_next():
     assert slots()[0] == ("3.0.0", "trial")
 
 
-main(__doc__, globals(), setup)
+main(__doc__, globals(), setup, cluster=ONE_WITH_REGISTRY)

@@ -5,9 +5,9 @@ import hashlib
 import shutil
 import sys
 
-from application import SETTINGS
-from container_images import PROBE, REGISTRY, fetch, push, save, serve_registry
-from image_nodes import main, node, rig, slow, until
+from clusters import TWO_WITH_REGISTRY
+from container_images import PROBE, REGISTRY, fetch, push, save
+from image_nodes import destructive, main, node, rig, slow, until
 from network_checks import (
     DAEMON,
     await_health,
@@ -24,7 +24,7 @@ from network_checks import (
     server,
 )
 from nodes import throughout
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, martlet, query, sh
 from web_traffic import conditions
 
 POD = f"""\
@@ -92,9 +92,6 @@ MachineID=n2
 
 
 def setup():
-    cluster(1, workers=1, settings=SETTINGS)
-    serve_registry()
-    push("cases/probe:1")
     database = server("db", "production", "n2", "Meta.Route=127.1.0.2:8080")
     martlet("unit", "start", "--no-block", database, server("app", "app", "n1", "[X-Martlet]\nPublic=80"))
     martlet("unit", "start", "--namespace=staging", server("db", "staging", "n2"))
@@ -142,6 +139,7 @@ def test_only_the_listed_ports_are_open():
         assert from_outside(address) == ""
 
 
+@destructive
 def test_only_root_reaches_the_metadata_service():
     """The stand-in is on the rig's own bridge, beyond which nothing is routed."""
     address, url = "169.254.169.254", "169.254.169.254/user-data"
@@ -331,6 +329,7 @@ def test_a_worker_cannot_write_the_plan():
 
 
 @slow
+@destructive
 def test_the_cloud_config_opens_ports_and_limits_sources():
     roll_out("firewall: {open: [2387 from 10.99.0.254, 22 from 192.0.2.0/24, 80 from 2001:db8::/32]}")
     assert scan("10.99.0.1", "22,80,2387,2390") == {"2387/tcp", "2390/tcp"}
@@ -382,4 +381,4 @@ def test_turning_both_off_and_on_keeps_routes_working():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY)

@@ -12,8 +12,9 @@ import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 from harness import IS_SOAK, PATIENCE, ROOT, collect, run_tests, select, slow, throughout, until  # noqa: E402, F401
-from harness import built_programs, count  # noqa: E402, F401
+from harness import built_programs, count, needs  # noqa: E402, F401
 from rig_commands import RIG, rig_command, rig_folder  # noqa: E402, F401
+from sharing import Cluster, destructive, refuse_handover  # noqa: E402, F401
 
 NODES = ["n1", "n2", "n3"]
 
@@ -156,33 +157,61 @@ def show_journals():
             print(f"--- {name} {selection[1]}\n{done.stdout}{done.stderr}", flush=True)
 
 
-def run_file(about, tests, setup=None):
-    """Runs those of a file's tests that the command line names, and takes the rig down."""
+def run_step(name, step):
+    try:
+        step()
+    except Exception as error:
+        print(f"FAILED {name}: {error!r}", flush=True)
+        show_journals()
+        raise
+
+
+def run_file(about, tests, setup=None, *, cluster=None, cleanup=None):
+    """Runs those of a file's tests that the command line names, and takes the rig down.
+
+    With a `cluster` of sharing.py, `setup` finds that running, and the next file may get it. `cleanup` undoes what
+    the tests have changed, apart from units, secrets and cordons.
+    """
     parser = argparse.ArgumentParser(description=about)
     parser.add_argument("--keep", action="store_true", help="leave the rig up")
     parser.add_argument("tests", nargs="*", help="parts of the names of the tests to run")
     flags = parser.parse_args()
     wanted = select(collect(tests), flags.tests)
+    if not wanted:
+        sys.exit(0)
+    stays_up = flags.keep
     try:
-        if setup and wanted:
-            try:
-                setup()
-            except Exception as error:
-                print(f"FAILED setup: {error!r}", flush=True)
-                show_journals()
-                raise
-        sys.exit(run_tests(wanted, on_failure=show_journals))
+        run_step("setup", cluster.take if cluster else refuse_handover)
+        if setup:
+            run_step("setup", setup)
+        code = run_tests(wanted, on_failure=show_journals)
+        is_intact = code == 0 and not any("is_destructive" in vars(test) for test in wanted)
+        # A cleanup may count on all that the file's tests do.
+        if cluster and is_intact and not flags.keep and not flags.tests:
+            run_step("cleanup", lambda: cluster.clean(cleanup))
+            stays_up = cluster.hand_over()
+        sys.exit(code)
     finally:
-        if not flags.keep:
+        if not stays_up:
             rig("down")
 
 
-def main(about, tests):
-    """Runs a file's tests on a store of three members."""
+def boot_store():
+    rig("down")
+    rig("up", str(len(NODES)))
+    install()
 
-    def setup():
-        rig("down")
-        rig("up", str(len(NODES)))
-        install()
 
-    run_file(about, tests, setup)
+def start_schedulers():
+    settle()
+    for name in NODES:
+        node(name, "systemctl", "start", "martlet-scheduler.service")
+    until("all machines are there", lambda: online_machines("n1") == NODES)
+
+
+STORE = Cluster("store", boot_store, lambda *words: node("n1", "martlet", *words), resume=start_schedulers)
+
+
+def main(about, tests, setup=None, cleanup=None):
+    """Runs a file's tests on a store of three members, whose nodes may also run schedulers."""
+    run_file(about, tests, setup, cluster=STORE, cleanup=cleanup)

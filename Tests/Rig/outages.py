@@ -9,7 +9,7 @@ import re
 
 import image_nodes
 import secure_cluster
-from nodes import is_unknown_name, node, rig, service_conditions, slow, until, write
+from nodes import is_unknown_name, needs, node, rig, service_conditions, slow, until, write
 from secure_cluster import MEMBERS, is_healthy, journal, martlet, show
 
 DAEMONS = {"discovery": 4404, "scheduler": 4405}
@@ -112,6 +112,7 @@ def test_each_daemon_starts_alone_on_a_fresh_node():
 
 
 @slow
+@needs(test_each_daemon_starts_alone_on_a_fresh_node)
 def test_the_socket_outlasts_many_restarts_of_its_member():
     for _ in range(6):
         systemctl("n1", "restart", store("n1"))

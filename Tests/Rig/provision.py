@@ -3,7 +3,7 @@
 import base64
 import json
 
-from image_nodes import main, node, reboot, slow, until, up, write
+from image_nodes import main, needs, node, reboot, slow, until, up, write
 from nodes import rig_folder
 
 BOOT = "martlet-provision@boot.service"
@@ -160,6 +160,7 @@ def test_store_data_is_not_abandoned():
 
 
 @slow
+@needs(test_first_boot_applies_everything)
 def test_changed_source_applies_and_an_invalid_one_keeps_the_last():
     write("n1", USER_DATA, CONFIG.replace("content: one", "content: three"))
     restart()

@@ -3,9 +3,10 @@
 import json
 import subprocess
 
-from image_nodes import add, boot_id, main, node, rig, slow, until, write
+from clusters import FOUR
+from image_nodes import add, boot_id, destructive, main, needs, node, rig, slow, until, write
 from nodes import rig_folder
-from releases import FOLDER, cluster, command, leadership, martlet, query, sh
+from releases import FOLDER, command, leadership, martlet, query, sh
 from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
@@ -108,6 +109,7 @@ def test_a_failed_unit_is_reverted_and_ends_the_rollout():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_firewall_that_keeps_peers_out_touches_no_member():
     done = apply(firewall(SSH_ONLY), "all", "--revert-after", "10s", code=1)
     assert "'n4' has reverted the change: its peers cannot connect to 10.99.0.4:2385" in done.stderr, done.stderr
@@ -136,6 +138,7 @@ def test_a_machine_that_its_revert_does_not_bring_back_reboots_once():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_failure_on_a_member_undoes_the_change_on_the_worker():
     content = "[Service]\\nType=oneshot\\nExecStart=test -e /etc/martlet/worker"
     picky = f'coreos: {{units: [{{name: picky.service, command: start, content: "{content}"}}]}}'
@@ -153,9 +156,10 @@ def test_a_member_does_not_change_while_another_is_down():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_rollout_can_be_paused_and_survives_the_leading_scheduler():
     apply(site("two"), "all", "--no-block")
-    until("the worker has changed", lambda: sh("n4", "cat /etc/site") == "two")
+    until("the worker has changed", lambda: sh("n4", "cat /etc/site") == "two", pause=0.25)
     martlet("provision", "pause")
     until("its wave has ended", lambda: not any(row["in_wave"] for row in rollout()["machines"]))
     assert "paused" in martlet("provision", "rollout", code=1).stderr and "one" in sites()
@@ -168,6 +172,7 @@ def test_a_rollout_can_be_paused_and_survives_the_leading_scheduler():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     write("n2", "/etc/systemd/network/50-rig.network", NETWORK % "10.99.0.2")
     sh("n2", "rm /run/systemd/system/systemd-networkd.s*; systemctl daemon-reload; systemctl start systemd-networkd")
@@ -182,6 +187,7 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_power_cut_during_a_trial_reverts():
     content = "[Service]\\nType=oneshot\\nExecStart=tail -f /dev/null"
     endless = f'coreos: {{units: [{{name: slow.service, command: start, content: "{content}"}}]}}'
@@ -199,6 +205,7 @@ def test_a_power_cut_during_a_trial_reverts():
 
 
 @slow
+@needs(test_a_change_goes_to_one_machine_at_a_time)
 def test_a_rollback_skips_reverted_generations():
     martlet("provision", "apply", site("five"), "--machines", "n4")
     martlet("provision", "rollback", "--machines", "n4")
@@ -206,6 +213,7 @@ def test_a_rollback_skips_reverted_generations():
 
 
 @slow
+@destructive
 def test_tokens_expire_and_can_be_revoked():
     made = query("cluster", "token", "create", "--ttl", "1s", "--worker-config", FOLDER / "late.yaml")
     martlet("cluster", "token", "create", "--worker-config", FOLDER / "late.yaml", code=1)
@@ -244,6 +252,7 @@ def member_config():
 
 
 @slow
+@destructive
 def test_a_blank_machine_replaces_a_dead_member():
     before, text = voters(), member_config()
     martlet("store", "put", "kept", "yes")
@@ -259,6 +268,7 @@ def test_a_blank_machine_replaces_a_dead_member():
 
 
 @slow
+@destructive
 def test_a_reset_member_leaves_and_joins_again():
     before, boot = voters(), boot_id("n3")
     write("n3", "/var/lib/martlet/provision/user-data", member_config())
@@ -270,4 +280,4 @@ def test_a_reset_member_leaves_and_joins_again():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=lambda: cluster(3, 1))
+    main(__doc__, globals(), cluster=FOUR)

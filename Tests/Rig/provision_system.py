@@ -5,7 +5,7 @@ import subprocess
 import sys
 import tempfile
 
-from image_nodes import main, node, slow, until, up, write
+from image_nodes import main, needs, node, slow, until, up, write
 from nodes import ROOT, rig_folder
 from provision import USER_DATA, apply, await_boot, errors, output, restart, show, status
 
@@ -85,6 +85,7 @@ def test_rkt_refuses_a_large_manifest():
 
 
 @slow
+@needs(test_the_keys_of_cloud_init_take_effect)
 def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
     restart()
     assert output("cat", "/var/log/commands") == "boot\nit's run tmpfs\nboot"
@@ -93,6 +94,7 @@ def test_bootcmd_runs_at_every_boot_and_runcmd_when_it_changes():
 
 
 @slow
+@needs(test_the_keys_of_cloud_init_take_effect)
 def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
     assert "restart martlet-scheduler.service" in apply(CONFIG.replace("ssd", "hdd"))["changes"]
     until("the label has changed", lambda: labels() == ["disk=hdd"])
@@ -107,6 +109,7 @@ def test_a_daemon_restarts_for_its_settings_and_a_bad_one_is_a_failure():
 
 
 @slow
+@needs(test_the_keys_of_cloud_init_take_effect)
 def test_a_boot_applies_the_rest_and_reports_the_daemon_that_cannot_start():
     def failures():
         return [row for row in status()["failed_daemons"] if not row["restarting"]]
@@ -125,6 +128,7 @@ def test_a_boot_applies_the_rest_and_reports_the_daemon_that_cannot_start():
 
 
 @slow
+@needs(test_the_keys_of_cloud_init_take_effect)
 def test_what_is_no_longer_listed_is_undone():
     apply("#cloud-config\n")
     assert node("n1", "findmnt", "/media/a-b", check=False).returncode == 1
@@ -134,6 +138,7 @@ def test_what_is_no_longer_listed_is_undone():
 
 
 @slow
+@needs(test_the_keys_of_cloud_init_take_effect)
 def test_the_old_units_exist_and_the_docker_api_answers():
     text = (CASES / "03-built-in-units.yaml").read_text()
     apply(text)

@@ -1,4 +1,4 @@
-"""Images that are pushed to the cluster, which has no registry. n1 to n3 are members, and n4 is a worker.
+"""Images that are pushed to the cluster, without a registry. n1 to n3 are members, and n4 is a worker.
 
 The tests run in order.
 """
@@ -6,10 +6,11 @@ The tests run in order.
 import base64
 import json
 
+from clusters import FOUR_WITH_REGISTRY
 from container_images import layer, registry
 from image_archives import BASE, archive, builder_environment
-from image_nodes import main, node, reboot, rig, slow, until
-from releases import FOLDER, cluster, command, martlet, query, sh
+from image_nodes import destructive, main, needs, node, reboot, rig, slow, until
+from releases import FOLDER, command, martlet, query, sh
 
 MACHINES = ("n1", "n2", "n3", "n4")
 BLOBS = "/var/lib/martlet/scheduler/.blobs"
@@ -51,6 +52,7 @@ def test_a_pushed_image_runs_on_members_and_workers_with_its_digest():
     assert "in use by 'pinned.service', 'tagged.service'" in martlet("image", "remove", "shop:1", code=1).stderr
 
 
+@needs(test_a_pushed_image_runs_on_members_and_workers_with_its_digest)
 def test_a_push_sends_only_the_changed_layer_and_a_unit_keeps_its_digest():
     path, digest = archive("shop:1", "second", filler=10_000, as_list=True)
     pushed = push(path)
@@ -199,6 +201,8 @@ def test_a_full_disk_fails_the_push_and_leaves_nothing_behind():
 
 
 @slow
+@needs(test_a_push_sends_only_the_changed_layer_and_a_unit_keeps_its_digest)
+@destructive
 def test_a_unit_starts_after_a_reboot_without_the_store():
     for name in MACHINES[:3]:
         rig("poweroff", name)
@@ -207,5 +211,13 @@ def test_a_unit_starts_after_a_reboot_without_the_store():
     until("it runs", lambda: node("n4", *running, check=False).stdout == "second")
 
 
+def cleanup():
+    for row in query("image", "list"):
+        if row["tags"]:
+            martlet("image", "remove", *row["tags"], *(["--namespace", row["namespace"]] if row["namespace"] else []))
+    for noun in ("user", "role"):
+        martlet("store", noun, "delete", "team", "--yes")
+
+
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=lambda: cluster(3, workers=1))
+    main(__doc__, globals(), cluster=FOUR_WITH_REGISTRY, cleanup=cleanup)

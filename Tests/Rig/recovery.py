@@ -2,9 +2,10 @@
 
 import subprocess
 
+from clusters import FOUR
 from disasters import DIRECTORY, MEMBERS, await_whole, erase_and_start, recover, replace
-from image_nodes import add, main, node, rig, slow, until
-from releases import FOLDER, cluster, command, martlet, query, sh
+from image_nodes import add, destructive, main, needs, node, rig, slow, until
+from releases import FOLDER, command, martlet, query, sh
 
 MACHINES = [*MEMBERS, "n4"]
 UNIT = """\
@@ -18,12 +19,15 @@ MachineMetadata=hostname=n4
 
 
 def setup():
-    cluster(3, 1)
     (FOLDER / "password").write_text("correct horse")
     (FOLDER / "steady.service").write_text(UNIT)
     martlet("secret", "put", "password", FOLDER / "password")
     martlet("machine", "label", "n4", "hostname=n4")
     martlet("unit", "start", FOLDER / "steady.service")
+
+
+def cleanup():
+    martlet("machine", "label", "n4", "hostname=")
 
 
 def process():
@@ -108,6 +112,8 @@ def test_two_members_are_lost_and_the_command_is_interrupted():
 
 
 @slow
+@needs(test_two_members_are_lost_and_the_command_is_interrupted)
+@destructive
 def test_all_members_are_lost():
     martlet("backup", "create")
     running, file = process(), backup("all.backup")
@@ -154,6 +160,7 @@ def test_a_failure_on_the_member_is_undone():
 
 
 @slow
+@needs(test_two_members_are_lost_and_the_command_is_interrupted)
 def test_a_running_cluster_is_overwritten_while_its_first_member_crashes():
     running, file, revision = process(), FOLDER / "older.backup", query("status")["revision"]
     martlet("store", "delete", "kept")
@@ -199,4 +206,4 @@ def test_all_members_are_lost_at_each_step_of_a_rotation():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), setup, cluster=FOUR, cleanup=cleanup)

@@ -6,16 +6,19 @@ The workstation is a network namespace, and the bridge's namespace is its router
 import json
 import random
 import re
+import shutil
 import subprocess
 import tarfile
 
+from clusters import FOUR
 from image_archives import archive
-from image_nodes import main, node, rig, slow, until
-from releases import FOLDER, MARTLET, bundle, cluster, small_bundle
+from image_nodes import destructive, main, needs, node, rig, slow, until
+from releases import FOLDER, MARTLET, bundle, small_bundle
 from rig_commands import live_process, rig_command, rig_folder
 
 MACHINES = ["n1", "n2", "n3", "n4"]
-DIRECTORY = FOLDER / "cluster"
+# The workstation's copy of the operator's folder.
+DIRECTORY = FOLDER / "relayed"
 NAMESPACE = FOLDER / "workstation"
 PUBLIC = "203.0.113.1"
 
@@ -74,11 +77,15 @@ def await_healthy():
 
 
 def setup():
-    cluster(3, workers=1)
     rig("outside", "sh", "-ec", WORKSTATION)
     route()
-    config = DIRECTORY / "config"
+    config = shutil.copytree(FOLDER / "cluster", DIRECTORY) / "config"
     config.write_text(re.sub(r"(?m)^store = .*", f"store = {PUBLIC}:2390", config.read_text()))
+
+
+def cleanup():
+    martlet("image", "remove", "shop:1")
+    rig("outside", "sh", "-ec", "nft delete table ip router; ip link delete wan; echo 0 >/proc/sys/net/ipv4/ip_forward")
 
 
 def test_the_store_and_every_member_respond():
@@ -148,12 +155,15 @@ def test_support_bundles_and_backups():
 
 
 @slow
+@destructive
 def test_the_ca_is_rotated():
     martlet("cluster", "rotate-ca", DIRECTORY, "--yes", "--wait", "3m")
     await_healthy()
 
 
 @slow
+@needs(test_logs_commands_and_updates_reach_a_worker)
+@destructive
 def test_a_rollout_also_reboots_the_relay():
     martlet("unit", "destroy", "hello", "--yes")
     await_healthy()
@@ -168,6 +178,8 @@ def test_a_bundle_is_installed():
 
 
 @slow
+@needs(test_the_store_and_every_member_respond)
+@destructive
 def test_the_relay_and_a_recovery_work_without_a_quorum():
     rig("crash", "n2")
     rig("crash", "n3")
@@ -179,4 +191,4 @@ def test_the_relay_and_a_recovery_work_without_a_quorum():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup=setup)
+    main(__doc__, globals(), setup, cluster=FOUR, cleanup=cleanup)

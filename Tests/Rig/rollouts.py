@@ -5,12 +5,12 @@ The tests run in order.
 
 import subprocess
 
-from image_nodes import main, rig, slow, until, write
+from clusters import FOUR
+from image_nodes import add, destructive, main, rig, slow, until, write
 from releases import (
     FOLDER,
     await_event,
     bundle,
-    cluster,
     command,
     configure,
     delta,
@@ -65,7 +65,9 @@ Ports=8090
 
 
 def setup():
-    cluster(3, workers=2)
+    add("n5", (FOLDER / "cluster" / "worker.yaml").read_text())
+    until("n5 has reported its version", lambda: (query("status") or {}).get("versions") == {"1": 5})
+    until("it takes units", lambda: sum(row["there"] for row in query("machine", "list") or []) == 5)
     martlet("machine", "cordon", "n5")
     start_service([*NODES, "n5"])
 
@@ -104,6 +106,7 @@ def reboots(name):
     return sum(event.startswith("rebooting") for event in history(name))
 
 
+@destructive
 def test_the_plan_names_each_blocker():
     assert order()[0] == "n4"
     until("the leader comes last", lambda: order()[-1] == leadership()[0])
@@ -204,6 +207,7 @@ def test_an_abort_withdraws_what_is_installed():
 
 
 @slow
+@destructive
 def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
     # n4 does not come back from its reboot.
     write("n4", "/run/systemd/system/systemd-reboot.service.d/off.conf", "[Unit]\nSuccessAction=poweroff-force\n")
@@ -221,7 +225,7 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
         until("n4 has released the lock", lambda: query("status")["reboot_locks"] == [])
         martlet("update", "abort")
         rollout("2", "--no-block")
-        until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"))
+        until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"), pause=0.25)
         martlet("update", "pause")
         until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
         assert "paused" in martlet("update", "rollout", code=1).stderr and query("status")["versions"]["1"] >= 3
@@ -233,4 +237,4 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), setup, cluster=FOUR)

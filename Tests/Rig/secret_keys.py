@@ -6,7 +6,7 @@ The last tests plant secrets wherever Martlet meets any, and search support bund
 
 import json
 
-from nodes import ROOT, node, rig, slow, until, write
+from nodes import ROOT, destructive, needs, node, rig, slow, until, write
 from secure_cluster import FOLDER, MEMBERS, OPERATOR, WORKER, cloud_config, main, martlet, operator, provision, show
 
 PLAIN = "swordfish-at-rest"
@@ -36,6 +36,7 @@ def test_a_worker_gets_the_secret_and_no_member_stores_it_in_plain_text():
         assert found.returncode == 1, found.stdout + found.stderr
 
 
+@needs(test_a_worker_gets_the_secret_and_no_member_stores_it_in_plain_text)
 def test_members_and_the_operator_get_the_key_and_workers_do_not():
     operator("secret", "save-key", SAVED)
     saved = node("n3", "cat", SAVED).stdout
@@ -71,6 +72,7 @@ def run_backup_unit(name):
     return done.returncode == 0
 
 
+@needs(test_members_and_the_operator_get_the_key_and_workers_do_not)
 def test_the_timer_takes_a_backup_that_the_directory_opens():
     assert [show(name, "martlet-backup.timer", "ActiveState") for name in MEMBERS] == ["active"] * 3
     write("n1", "/run/systemd/system/martlet-backup.timer.d/soon.conf", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n")
@@ -90,6 +92,7 @@ def test_the_timer_takes_a_backup_that_the_directory_opens():
     assert backup_problems() == []
 
 
+@needs(test_the_timer_takes_a_backup_that_the_directory_opens)
 def test_members_check_a_directory_and_send_backups_there():
     setting = ["backup", "target", "set", "/var/tmp/target", "--cluster-dir", FOLDER]
     node("n1", "install", "-d", "-m", "700", "-o", "martlet", "/var/tmp/target")
@@ -111,6 +114,7 @@ def test_members_check_a_directory_and_send_backups_there():
 
 
 @slow
+@needs(test_members_check_a_directory_and_send_backups_there)
 def test_the_unit_may_send_to_a_bucket():
     """Only n3 has the server, on its loopback."""
     write("n3", "/run/s3_stand_in.py", (ROOT / "Tests/Python/s3_stand_in.py").read_text()
@@ -143,6 +147,8 @@ def test_a_restore_as_root_leaves_a_key_that_the_member_can_read():
 
 
 @slow
+@needs(test_members_and_the_operator_get_the_key_and_workers_do_not)
+@destructive
 def test_a_rotation_restarts_no_unit_and_the_worker_still_gets_the_secret():
     started = show(WORKER, "reader.service", "InvocationID")
     operator("secret", "rotate-key")
@@ -237,6 +243,7 @@ def test_only_the_certificate_of_root_gets_the_diagnostics_of_other_machines():
     assert "machines/n1/logs/martlet-store.log" in unpack(result, SECRETS, "n1")
 
 
+@destructive
 def test_a_support_bundle_needs_no_quorum():
     """The last test: two members stay down."""
     for name in ("n1", "n2"):
@@ -251,4 +258,4 @@ def test_a_support_bundle_needs_no_quorum():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), worker=True)
+    main(__doc__, globals())

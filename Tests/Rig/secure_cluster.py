@@ -1,6 +1,6 @@
 """Helpers for tests on a cluster from `martlet cluster init`, which has TLS and access control.
 
-n1 to n3 are members, and n4 is an optional worker. A test file defines functions named test_*, and ends with
+n1 to n3 are members, and n4 is a worker. A test file defines functions named test_*, and ends with
 `main(__doc__, globals())`. The tests share one cluster and run in the order of the file.
 """
 
@@ -8,6 +8,7 @@ import json
 
 import image_nodes
 from nodes import node, rig, until, write
+from sharing import Cluster
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
@@ -89,5 +90,13 @@ def up(worker=False):
     await_machines(names)
 
 
-def main(about, tests, worker=False):
-    image_nodes.main(about, tests, setup=lambda: up(worker))
+def boot():
+    up(worker=True)
+    # Otherwise it would depend on the earlier files' time whether a test finds a scheduled backup.
+    for name in MEMBERS:
+        write(name, "/run/systemd/system/martlet-backup.timer.d/late.conf", "[Timer]\nOnActiveSec=\nOnActiveSec=1d\n")
+        node(name, "systemctl", "daemon-reload")
+
+
+def main(about, tests, cleanup=None):
+    image_nodes.main(about, tests, cluster=Cluster("secure", boot, operator), cleanup=cleanup)

@@ -4,17 +4,13 @@ The node is a cluster of one with certificates, and the operator works from outs
 """
 
 import json
-import pathlib
 import struct
 import subprocess
-import tempfile
 
-from image_nodes import image, main, node, rig, slot, slow, until, up, write
-from nodes import built_programs
+from clusters import ONE_WITH_REGISTRY
+from image_nodes import destructive, main, needs, node, slot, slow, until, write
+from releases import FOLDER, MARTLET, bundle, martlet
 
-MARTLET = str(built_programs() / "martlet")
-TEMPORARY = tempfile.TemporaryDirectory(prefix="martlet-slots-")
-FOLDER = pathlib.Path(TEMPORARY.name)
 SLOTS = "/dev/disk/by-partlabel/martlet-root-"
 BY_ADDRESS = ("--address", "10.99.0.1")
 
@@ -36,14 +32,8 @@ WatchdogSignal=SIGKILL
 """
 
 
-def bundle(version):
-    return pathlib.Path(image(version)).with_suffix(".update")
-
-
 def update(*words, code=0):
-    done = rig("outside", MARTLET, "update", *map(str, words), "--config", str(FOLDER / "config"), check=False)
-    assert done.returncode == code, f"update {words}: code {done.returncode}: {done.stdout}{done.stderr}"
-    return done
+    return martlet("update", *words, code=code)
 
 
 def status():
@@ -75,8 +65,7 @@ def checksum(name):
 
 
 def await_registration():
-    command = ("outside", MARTLET, "update", "status", "--machine", "n1", "--config", str(FOLDER / "config"))
-    until("n1 is found through the store", lambda: rig(*command, check=False).returncode == 0)
+    until("n1 is found through the store", lambda: update("status", "--machine", "n1", code=None).returncode == 0)
 
 
 def break_in_slot_b(unit, drop_in=FAILS_IN_SLOT_B):
@@ -84,13 +73,6 @@ def break_in_slot_b(unit, drop_in=FAILS_IN_SLOT_B):
     sh("rm -f /etc/systemd/system/*.d/broken.conf")
     if unit:
         write("n1", f"/etc/systemd/system/{unit}.d/broken.conf", drop_in)
-
-
-def setup():
-    init = [MARTLET, "cluster", "init", FOLDER, "--member", "n1=10.99.0.1", "--no-install"]
-    subprocess.run(init, check=True, capture_output=True)
-    up(1, (FOLDER / "member.yaml").read_text())
-    await_registration()
 
 
 def test_a_new_machine_has_one_good_slot():
@@ -197,6 +179,7 @@ def test_systemd_reboots_if_the_daemon_hangs_or_is_never_started():
         assert entries() == ["martlet-a.conf", "martlet-b+0-1.conf"]
 
 
+@destructive
 def test_a_healthy_boot_is_confirmed():
     break_in_slot_b(None)
     sh("rm -f /etc/martlet/update.conf")
@@ -206,6 +189,7 @@ def test_a_healthy_boot_is_confirmed():
     assert (slot("n1"), entries()) == ("b", ["martlet-a.conf", "martlet-b.conf"])
 
 
+@needs(test_a_healthy_boot_is_confirmed)
 def test_a_rollback_returns_to_the_old_release():
     update("rollback", *BY_ADDRESS)
     assert "runs version 1 in slot a" in reboot().stdout
@@ -226,6 +210,7 @@ def test_kernel_arguments_get_an_entry_of_their_own_unless_they_are_invalid():
 
 
 @slow
+@needs(test_a_rollback_returns_to_the_old_release)
 def test_an_unhealthy_boot_with_new_kernel_arguments_is_undone():
     # A node has the host's command line, so the daemon is shown another one, for one boot.
     write("n1", "/etc/martlet/kernel-arguments", "nosmt\n")
@@ -249,4 +234,4 @@ def test_an_unhealthy_machine_without_a_good_slot_stays_up():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), await_registration, cluster=ONE_WITH_REGISTRY)

@@ -6,7 +6,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/unit_files.py [TEST …]`.
 import hashlib
 import json
 
-from nodes import main, node, settle, slow, until, write
+from nodes import destructive, main, node, settle, slow, until, write
 
 UNITS = "/run/systemd/system"
 SLEEP = "[Service]\nExecStart=/usr/bin/sleep infinity\n"
@@ -250,6 +250,7 @@ def reloads():
 
 
 @slow
+@destructive
 def test_a_hundred_units_share_their_reloads_and_stay_registered():
     """The last test: it leaves its units to the end of the rig."""
     begin()

@@ -6,6 +6,7 @@ Run by `compose/check`; alone: `python3 Tests/Rig/units.py [TEST …]`.
 import os
 
 from nodes import NODES, main, node, online_machines, others, rig, settle, slow, throughout, unit, until, write
+from nodes import start_schedulers as begin
 
 JOB = """\
 [Service]
@@ -123,14 +124,6 @@ def test_units_leave_machines_that_are_emptied_or_lost():
     for wish in ("moving", "huge"):
         wishes(other, "unit", "destroy", "--yes", wish)
     until("it is gone", lambda: where("moving.service") == [])
-
-
-def begin():
-    """Every node runs units."""
-    settle()
-    for name in NODES:
-        node(name, "systemctl", "start", "martlet-scheduler.service")
-    until("all machines are there", lambda: online_machines("n1") == NODES)
 
 
 def show(name, unit, key):

@@ -3,7 +3,8 @@
 Run by `compose/check`; alone: `python3 Tests/Rig/updates.py [TEST …]`.
 """
 
-from nodes import NODES, main, node, online_machines, settle, slow, until, write
+from nodes import NODES, main, node, slow, until, write
+from nodes import start_schedulers as begin
 
 SHOP = """\
 [Service]
@@ -27,13 +28,6 @@ Update=2
 
 def martlet(*words, check=True):
     return node("n1", "timeout", "120", "martlet", *words, check=check)
-
-
-def begin():
-    settle()
-    for name in NODES:
-        node(name, "systemctl", "start", "martlet-scheduler.service")
-    until("all machines are there", lambda: online_machines("n1") == NODES)
 
 
 def shown(unit, what):

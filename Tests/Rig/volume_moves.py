@@ -12,11 +12,11 @@ import re
 import tarfile
 import time
 
-from container_images import PROBE, SETTINGS, push, save, serve_registry
+from container_images import PROBE, save, start_plain
 from dashboard_pages import browser, serve
-from image_nodes import main, node, rig, slow, until
+from image_nodes import main, needs, node, rig, slow, until
 from nodes import rig_folder
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, martlet, query, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, open_backup, rows, states
 
 DATA = f"{VOLUMES}/notes/_data"
@@ -73,10 +73,7 @@ def small_disk(name):
 
 
 def setup():
-    cluster(1, workers=2)
-    serve_registry()
-    push("cases/probe:1")
-    martlet("provision", "apply", save("settings.yaml", SETTINGS), "--machines", "all", "--soak", "1s")
+    start_plain(1, workers=2)
     martlet("machine", "cordon", "n1", "n3")
     martlet("unit", "start", save("notes.container", NOTES), save("ledger.service", LEDGER))
     martlet("machine", "uncordon", "n1", "n3")
@@ -169,6 +166,7 @@ def test_a_backup_opens_without_martlet_and_is_restored():
     assert listing("n3") == FILES
 
 
+@needs(test_a_move_keeps_everything_and_deletes_the_old_copy)
 def test_a_standby_in_another_zone_is_consistent_and_misses_no_write():
     for name, zone in ("n1", "a"), ("n2", "b"), ("n3", "a"):
         martlet("machine", "label", name, f"zone={zone}")
@@ -206,6 +204,7 @@ def test_the_plan_and_the_dashboard_show_the_standby():
 
 
 @slow
+@needs(test_a_standby_in_another_zone_is_consistent_and_misses_no_write)
 def test_the_pause_is_bounded_and_an_old_copy_is_a_problem():
     update("Standby=3s pause=50ms\n")
     problem = until("the copy is too old", lambda: problems().get("standby-too-old"))
@@ -216,6 +215,7 @@ def test_the_pause_is_bounded_and_an_old_copy_is_a_problem():
     until("the problem has ended", lambda: "standby-too-old" not in problems())
 
 
+@needs(test_a_standby_in_another_zone_is_consistent_and_misses_no_write)
 def test_a_promotion_asks_and_the_old_copy_is_set_aside():
     assert "'n3' is online with newer data" in martlet("volume", "promote", "notes", "--yes", code=1).stderr
     rig("crash", "n3")
@@ -233,6 +233,7 @@ def test_a_promotion_asks_and_the_old_copy_is_set_aside():
 
 
 @slow
+@needs(test_a_promotion_asks_and_the_old_copy_is_set_aside)
 def test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted():
     update("Standby=3s pause=1m promote=10m\n")
     standby = next_standby("notes", after=time.time())["machine"]

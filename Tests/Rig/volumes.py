@@ -2,8 +2,9 @@
 
 import json
 
-from container_images import PROBE, save, start
-from image_nodes import main, node, rig, until
+from clusters import FOUR_WITH_REGISTRY
+from container_images import PROBE, save
+from image_nodes import destructive, main, node, rig, until
 from releases import martlet, query, sh
 
 NODES = ("n1", "n2", "n3")
@@ -59,14 +60,12 @@ def why(unit):
 
 
 def setup():
-    start(3)
-    martlet("machine", "cordon", "n1")
-    martlet("machine", "cordon", "n3")
+    # The worker n4 stays cordoned, so it gets no units.
+    martlet("machine", "cordon", "n1", "n3", "n4")
     martlet("unit", "start", save("notes.container", NOTES), save("ledger.service", LEDGER))
     martlet("unit", "import", "-f", save("orders.yaml", STATEFUL_SET))
     martlet("run", PROBE, "--name", "cache", "--volume", "cache:/d", "--ephemeral", "--", "sleep", "3")
-    martlet("machine", "uncordon", "n1")
-    martlet("machine", "uncordon", "n3")
+    martlet("machine", "uncordon", "n1", "n3")
     global FIRST_ID
     FIRST_ID = until("the database has made its data", notes_id)
 
@@ -118,13 +117,14 @@ def test_a_failing_global_unit_stays_listed_and_comes_back():
     martlet("unit", "destroy", "--yes", "agent")
 
 
+@destructive
 def test_only_abandoning_starts_it_elsewhere():
     martlet("unit", "destroy", "--yes", "notes")
     martlet("unit", "start", save("notes.container", NOTES))
     assert until("it answers", notes_id) == FIRST_ID
     rig("crash", "n2")
     until("it waits", lambda: "volume 'notes' is on 'n2', which is offline" in why("notes"))
-    assert not any(is_active(name, unit) for name in ("n1", "n3") for unit in ("notes", "ledger", "orders@1"))
+    assert not any(is_active(name, unit) for name in ("n1", "n3", "n4") for unit in ("notes", "ledger", "orders@1"))
     martlet("volume", "abandon", "notes", code=2)
     martlet("volume", "abandon", "notes", "--yes")
     assert until("it answers", notes_id) != FIRST_ID and is_active("n1", "notes")
@@ -142,4 +142,4 @@ def test_the_use_of_a_copy_that_is_not_reported_gets_a_warning():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup)
+    main(__doc__, globals(), setup, cluster=FOUR_WITH_REGISTRY)

@@ -4,32 +4,56 @@
 # $work/costs gets a line "CPU_SECONDS PATH" for each file, which is what compose/costs.txt lists.
 
 lanes=${MARTLET_LANES:-4}
-# Seconds after which a file is taken to hang.
-readonly file_limit=1500
+# Seconds after which a file is taken to hang. Slow tests have more.
+file_limit=1500
+[[ -z ${MARTLET_SOAK:-}${MARTLET_ONLY_SLOW:-} ]] || file_limit=3600
 declare -A queued=()
+# A job is a line of files that one lane runs in order.
+jobs=()
 
-# queue FILE COMMAND …
+# queue FILE COMMAND …: with MARTLET_ONLY_SLOW, a file without slow tests is left out.
 queue() {
     local file=$1
     shift
+    [[ -z ${MARTLET_ONLY_SLOW:-} ]] || grep -q '^@slow' "$file" || return 0
     queued[$file]=${*@Q}
+    jobs+=("$file")
+}
+
+# group FILE …: makes one job of those of these files that are queued.
+group() {
+    local file files=()
+    for file in "$@"; do
+        [[ -f $file ]] || fail "cannot group '$file': there is no such file."
+        [[ ! -v queued[$file] ]] || files+=("$file")
+    done
+    ((${#files[@]} > 1)) || return 0
+    mapfile -t jobs < <(printf '%s\n' "${jobs[@]}" | grep -vxFf <(printf '%s\n' "${files[@]}"))
+    jobs+=("${files[*]}")
 }
 
 # A file that compose/costs.txt does not list may be dear too, so those come first.
-queued_files() {
-    printf '%s\n' "${!queued[@]}" |
-        awk 'NR == FNR { if (!/^#/) cost[$3] = $2; next } { print ($1 in cost ? cost[$1] : 1000000), $1 }' \
-            "$root/compose/costs.txt" - | LC_ALL=C sort -k 1,1nr -k 2 | cut -d ' ' -f 2
+ordered_jobs() {
+    printf '%s\n' "${jobs[@]}" | awk 'NR == FNR { if (!/^#/) cost[$3] = $2; next }
+        { sum = 0; for (i = 1; i <= NF; i++) sum += $i in cost ? cost[$i] : 100000; print sum, $0 }' \
+        "$root/compose/costs.txt" - | LC_ALL=C sort -k 1,1nr -k 2 | cut -d ' ' -f 2-
 }
 
-# A wrapper for run_lanes: the file has a rig of its own, whose CPU time is counted with the file's.
+# A wrapper for run_lanes: the job has a rig of its own, whose CPU time is counted with the file's.
+# A file creates $MARTLET_HANDOVER to leave its cluster to the next: see Tests/Rig/sharing.py.
 on_own_rig() {
-    local code=0 before
-    local -x MARTLET_RIG=$state/check-rig-$lane
-    before=$("$root/compose/rig" cpu)
-    ("$root/compose/rig" meter "$BASHPID" && exec "$@") || code=$?
-    echo "cpu $(($("$root/compose/rig" cpu) - before))" >>"$MARTLET_COUNTS"
-    "$root/compose/rig" down
+    local code=0 before rig=$root/compose/rig
+    local -x MARTLET_RIG=$state/check-rig-$lane MARTLET_HANDOVER=$work/handover-$lane
+    before=$("$rig" cpu)
+    (
+        "$rig" meter "$BASHPID" && "$@" || code=$?
+        [[ $code == 0 && $file != "${job##* }" ]] || rm -rf "$MARTLET_HANDOVER"
+        [[ -d $MARTLET_HANDOVER ]] || "$rig" down
+        echo "cpu $(($("$rig" cpu) - before))" >>"$MARTLET_COUNTS"
+        exit "$code"
+    ) || code=$?
+    # This removes the cgroup, which the subshell has kept.
+    [[ -d $MARTLET_HANDOVER ]] || "$rig" down
     return "$code"
 }
 
@@ -80,11 +104,13 @@ print_costs() {
 
 # run_lanes WRAPPER: runs all queued files; fails if one of them has failed.
 run_lanes() {
-    local lane file processes=()
+    local lane job file processes=()
+    mapfile -t jobs < <(ordered_jobs)
     mkdir "$work/taken"
     for ((lane = 1; lane <= lanes; lane++)); do
-        for file in $(queued_files); do
-            ! mkdir "$work/taken/${file##*/}" 2>/dev/null || run_file "$file" "$1"
+        for job in "${jobs[@]}"; do
+            mkdir "$work/taken/${job##*/}" 2>/dev/null || continue
+            for file in $job; do run_file "$file" "$1"; done
         done &
         processes+=($!)
     done
