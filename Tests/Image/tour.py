@@ -89,7 +89,7 @@ def test_the_readme_quotes_the_compose_file(terminal):
 
 
 def test_the_readme_leads_to_a_site_a_change_and_a_rollback(terminal):
-    _, up, site, ps, logs, _, _, _, broken, last_site, down = terminal.step(README, "compose", failing=8)
+    _, _, up, site, ps, logs, _, _, _, broken, last_site, down = terminal.step(README, "compose", failing=9)
     assert "https://shop.localhost/" in up
     assert "Hello from the shop" in site
     assert re.search(r"web .*3/3", ps)
