@@ -17,11 +17,14 @@ enum UntilRule {
 
 /// Tests wait for events, never for a fixed time. Only the harness's `until` sleeps.
 enum SleepRule {
+    /// The second makes a daemon slow. No test waits with it.
+    static let exempt = [UntilRule.harness, "Tests/Rig/slow_handshakes.c"]
+
     static func violations(_ files: [SourceFile]) -> [String] {
         let call = #/\b(?:u|nano|clock_nano)?sleep\s*\(|\bTask\.sleep\b|\bThread\.sleep\b/#
             .wordBoundaryKind(.simple)
         let command = #/^\s*sleep\s+[0-9.]/#
-        return files.filter { $0.path != UntilRule.harness }.flatMap { file in
+        return files.filter { !exempt.contains($0.path) }.flatMap { file in
             file.lines(of: file.code, with: "sleep")
                 .filter { $0.text.contains(call) || !file.isSwift && $0.text.contains(command) }
                 .map { file.violation($0.number, "a test sleeps; wait for the event instead") }

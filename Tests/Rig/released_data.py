@@ -7,7 +7,7 @@ import base64
 
 import sample_data
 from image_nodes import main, slow
-from nodes import ROOT, node, rig, until, write
+from nodes import ROOT, needs, node, rig, until, write
 from sample_data import RUNNING, await_secret, check_store, is_active, martlet
 
 FILES = "/var/lib/martlet"
@@ -95,6 +95,7 @@ def test_f33bf01b_keeps_its_secrets_and_its_unit_with_data_is_adopted():
 
 
 @slow
+@needs(test_f33bf01b_keeps_its_secrets_and_its_unit_with_data_is_adopted)
 def test_the_backups_of_f33bf01b_are_restored():
     test_a_full_and_an_incremental_backup_are_restored()
     test_an_encrypted_backup_is_restored()
@@ -105,6 +106,7 @@ def test_3a990213_keeps_its_secrets_and_its_unit_with_data():
 
 
 @slow
+@needs(test_3a990213_keeps_its_secrets_and_its_unit_with_data)
 def test_the_backups_of_3a990213_are_restored():
     test_a_full_and_an_incremental_backup_are_restored()
     test_an_encrypted_backup_is_restored()

@@ -14,7 +14,7 @@ listed_stages() { listed_costs | cut -d ' ' -f 3 | sort -u; }
 listed_files() { listed_costs | awk -v stage="$1" '$3 == stage && $2 != stage { print $2 }'; }
 
 # measured_costs FILE …: prints compose/costs.txt with the figures of these files, which have lines "SECONDS NAME".
-# A stage that is in both tiers is measured whole, so its line for `all` gets what the other leaves.
+# What is in both tiers is measured whole, so its line for `all` gets what the other leaves.
 measured_costs() {
     awk -v all="${MARTLET_ALL:-}" '
         !pass { measured[$2] = $1; next }

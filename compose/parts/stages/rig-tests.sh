@@ -6,12 +6,14 @@ export MARTLET_RIG=$state/rig-${0##*-} PYTHONPATH=$root/Tests/Rig
 
 # Tallies the CPU time of the nodes and of what the command has left running, which are no children of this stage.
 metered() (
-    local code=0 before user system TIMEFORMAT='%0U %0S'
+    local code=0 before total user system TIMEFORMAT='%0U %0S'
     "$root/compose/rig" meter "$BASHPID"
     before=$("$root/compose/rig" cpu)
     { time "$@" 2>&3 || code=$?; } 3>&2 2>"$work/time"
     read -r user system <"$work/time"
-    tally cpu $((($("$root/compose/rig" cpu) - before) / 1000 - user - system))
+    total=$((($("$root/compose/rig" cpu) - before) / 1000))
+    tally cpu $((total - user - system))
+    echo "$total ${*: -1}" >>"$work/costs"
     return "$code"
 )
 

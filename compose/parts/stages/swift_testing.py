@@ -4,6 +4,7 @@ It starts their program itself, because `swift test` locks the build folder and 
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 from xml.etree import ElementTree
@@ -19,12 +20,17 @@ def verdict(case: ElementTree.Element) -> str:
 
 def main(xunit: str, *options: str) -> int:
     command = [str(PROGRAM), "--testing-library", "swift-testing", "--xunit-output", xunit, *options]
-    code = subprocess.run(command, check=False).returncode
+    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    code, output = done.returncode, done.stdout.decode(errors="replace")
+    print(output)
+    # The summary of a stage shows the lines before a failure.
+    if code:
+        print(*re.findall(r"^(?:✘|↳|.*[Ff]atal error).*", output, re.MULTILINE)[:24], sep="\n")
     try:
         cases = list(ElementTree.parse(xunit).getroot().iter("testcase"))
     except (OSError, ElementTree.ParseError):
         cases = []
-    for case in cases:
+    for case in sorted(cases, key=verdict):
         print(verdict(case), f"{case.get('classname')}.{case.get('name')}")
     if not cases:
         print(f"FAILED no test has reported; the program ended with code {code}")
