@@ -1,6 +1,6 @@
 """The scheduler's agent with real systemd: job results, dependencies, a cloned machine ID and a restore.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
+Run by `compose/check --all`; alone: `python3 Tests/Rig/agent.py [TEST …]`.
 """
 
 import json

@@ -1,7 +1,7 @@
 """services/examples/web-container@.service with podman and a registry, on nodes that boot the image.
 
 n1 to n3 are members and n4 is a worker. One instance runs on the store's leader, the other on the
-worker. Run by `compose/check`; alone: `python3 Tests/Rig/containers.py [TEST …]`.
+worker. Run by `compose/check --all`; alone: `python3 Tests/Rig/containers.py [TEST …]`.
 """
 
 import subprocess

@@ -1,6 +1,6 @@
 """Rolling updates that are judged by [X-Service], and commands that wait, on a cluster with TLS.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/service_updates.py [TEST …]`.
+Run by `compose/check --all`; alone: `python3 Tests/Rig/service_updates.py [TEST …]`.
 """
 
 from nodes import write

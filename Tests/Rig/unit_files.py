@@ -1,6 +1,6 @@
 """A scheduled unit means what its file means to systemd: nothing is translated on the way.
 
-Run by `compose/check`; alone: `python3 Tests/Rig/unit_files.py [TEST …]`.
+Run by `compose/check --all`; alone: `python3 Tests/Rig/unit_files.py [TEST …]`.
 """
 
 import hashlib
