@@ -4,6 +4,7 @@
 It needs micromamba, and installs the server into the cache of compose/.
 """
 
+import fcntl
 import functools
 import os
 import pathlib
@@ -23,11 +24,15 @@ KEY_ID, SECRET, BUCKET = "MARTLETTEST", "a/secret+of:tests", "backups"
 @functools.cache
 def minio():
     prefix = pathlib.Path(os.environ.get("MARTLET_CACHE", ROOT / ".martlet" / "cache"), "minio-server")
-    if not (prefix / "bin" / "minio").exists():
-        if not shutil.which("micromamba"):
-            raise Skip("micromamba is missing")
-        subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "--override-channels", "-c", "conda-forge",
-                        "minio-server"], check=True)
+    prefix.parent.mkdir(parents=True, exist_ok=True)
+    # Two stages of the soak may need it at the same time.
+    with open(f"{prefix}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (prefix / "bin" / "minio").exists():
+            if not shutil.which("micromamba"):
+                raise Skip("micromamba is missing")
+            subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "--override-channels", "-c",
+                            "conda-forge", "minio-server"], check=True)
     return prefix / "bin" / "minio"
 
 
