@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Shows which stages of compose/check are running, and the time that is left. Needs runner.sh and costs.sh.
 
-# Prints "STAGE waiting", "STAGE running" or "STAGE done CPU_SECONDS" for each stage of this run.
+# Prints "STAGE waiting", "STAGE running SECONDS" or "STAGE done CPU_SECONDS" for each stage of this run.
 stage_states() {
     local file name
     for file in "${selected[@]}"; do
@@ -9,7 +9,7 @@ stage_states() {
         if [[ -s $MARTLET_RUN/$name.cpu ]]; then
             echo "$name done $(<"$MARTLET_RUN/$name.cpu")"
         elif [[ -d $MARTLET_RUN/$name.taken ]]; then
-            echo "$name running"
+            echo "$name running $((EPOCHSECONDS - $(stat -c %Y "$MARTLET_RUN/$name.taken")))"
         else
             echo "$name waiting"
         fi
@@ -23,7 +23,10 @@ minutes_left() {
         NR == FNR { cost[$3] += $1; next }
         $2 == "done" { used -= $3; if ($1 != "shipped" && $1 != "build") { listed += cost[$1]; measured += $3 } }
         $2 != "done" { left[$2] += cost[$1] }
+        $2 == "running" && $3 > longest { longest = $3 }
         END {
+            # Some processor time is charged to no stage, and would pass for progress.
+            if (used > longest * cores) used = longest * cores
             slowness = (measured + 100) / (listed + 100)
             running = left["running"] * slowness
             running = running - used > running / 10 ? running - used : running / 10
