@@ -2,6 +2,11 @@ import Testing
 import UpdateSimulation
 
 @Suite struct UpdateSimulationTests {
+    /// A search begins here, which saves minutes for as long as a seed simulates the same.
+    static let promisingSeeds: [RolloutBug: UInt64] = [
+        .stalledMemberCounts: 10, .minimumsIgnored: 14, .problemsHidden: 3,
+    ]
+
     @Test(arguments: UpdateSimulation.Scenario.allCases)
     func updatesSurvivePowerCuts(scenario: UpdateSimulation.Scenario) {
         let reports = (1...20).map { UpdateSimulation.run(scenario, seed: $0) }
@@ -24,7 +29,7 @@ import UpdateSimulation
     }
 
     @Test(arguments: RolloutBug.allCases) func blindSpotsOfRolloutsAreFound(bug: RolloutBug) {
-        let seed = (1...300).first {
+        let seed = ([Self.promisingSeeds[bug] ?? 1] + (1...300)).first {
             UpdateSimulation.run(.rollout, seed: $0, .init(rolloutBug: bug)).violation != nil
         }
         #expect(seed.map { UpdateSimulation.run(.rollout, seed: $0).violation == nil } == true)
