@@ -95,6 +95,10 @@ class Story:
         self.await_health(len(self.members))
         for name in self.members:
             self.await_update_daemon(name)
+        # The rig's nodes may have no CPU controller.
+        if machines.is_virtual:
+            weight = machines.on("n1", "cat", "/sys/fs/cgroup/system.slice/martlet-store@n1.service/cpu.weight")
+            expect(weight.strip() == "1000", f"the store has the CPU weight {weight}")
         expect(machines.query("store", "auth", "status")["enabled"], "access control is off")
         ca = self.folder / "cluster" / "pki" / "ca.crt"
         for name, flags in {"TLS": [], "a certificate": ["--ca", str(ca)]}.items():

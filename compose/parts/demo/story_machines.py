@@ -107,7 +107,7 @@ class Machines:
             try:
                 answer = probe()
             except StepFailed as error:
-                self.obstacle = f"; last: {str(error).strip().splitlines()[-1]}"
+                self.obstacle = f"; last: {str(error).strip().splitlines()[-1][:120]}"
                 raise
             self.obstacle = ""
             return answer
