@@ -1,7 +1,7 @@
 /// compose/costs.txt lists every stage and test file of the check, within the budget of its tier.
 enum CostRule {
-    /// CPU seconds from a clean clone; `all` includes `quick`. That file says how they are derived.
-    static let budgets = (quick: 2000, all: 4400)
+    /// CPU seconds from a clean clone; `all` includes `quick`. Two cores do 110 in a minute.
+    static let budgets = (quick: 28 * 110, all: 55 * 110)
 
     struct Line {
         var number: Int
