@@ -20,10 +20,14 @@ build_shipped() {
     MARTLET_TARGETS="$shipped martlet-load" build_debug
 }
 
+# Builds once during a run of compose/soak, so that no stage waits for SwiftPM's lock behind a debug build.
 build_release() {
+    local marker=${MARTLET_RUN:+$MARTLET_RUN/release-built}
+    [[ ! -e $marker ]] || export MARTLET_BINARIES=${MARTLET_BINARIES:-$root/.build/release}
     # SwiftPM would not replace a link of link_as_release whose target is gone.
     [[ -e $root/.build/release ]] || rm -f "$root/.build/release"
     build_programs release -c release
+    [[ -z $marker || ! $binaries -ef $root/.build/release ]] || touch "$marker"
 }
 
 # Points .build/release at $binaries, because an earlier README puts that folder on the PATH. It is only

@@ -13,6 +13,9 @@ listed_stages() { listed_costs | cut -d ' ' -f 3 | sort -u; }
 # listed_files STAGE
 listed_files() { listed_costs | awk -v stage="$1" '$3 == stage && $2 != stage { print $2 }'; }
 
+# downloads_cost SECONDS FILE …: what is left of a run's processor time after that of its stages, which the files have.
+downloads_cost() { awk -v rest="$1" '{ rest -= $1 } END { print rest, "compose/parts/stages/prefetch" }' "${@:2}"; }
+
 # slowness FILE: how many times their listed cost the stages and tests of a run took. FILE has lines "SECONDS NAME".
 # It is the median, so that a few tests that have changed do not count. Small costs are too imprecise.
 slowness() {
