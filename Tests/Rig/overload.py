@@ -13,8 +13,9 @@ import time
 import releases
 from image_nodes import main, node, until
 from nodes import NODES, main_pid, rig_folder, throughout, unit
-from releases import FOLDER, MARTLET, martlet, query
+from releases import FOLDER, MARTLET, command, martlet, query, sh
 from rig_commands import live_process
+from volume_copies import home
 
 # `cluster init` with the timing of `compose/vm demo`.
 INIT = f'#!/bin/sh\nexec "{MARTLET}" "$@" --store-option=election-ms=2000 --store-option=heartbeat-ms=200\n'
@@ -32,6 +33,11 @@ write_files:
     content: |
       [Service]
       Environment=LD_PRELOAD=/var/lib/slow-handshakes.so
+"""
+KEEPER = """\
+[Service]
+StateDirectory=keeper
+ExecStart=sh -ec 'cd $STATE_DIRECTORY; test -e data || head -c 1M /dev/urandom >data; exec sleep infinity'
 """
 
 
@@ -122,6 +128,28 @@ def test_starved_members_recover_without_a_storm_of_handshakes():
 
     assert connections(PEER_PORT, ESTABLISHED) == links, "the members have replaced their connections"
     assert not abandoned, f"clients gave up {len(abandoned)} handshakes"
+
+
+def test_a_move_says_that_the_store_has_no_quorum_and_then_ends():
+    (FOLDER / "keeper.service").write_text(KEEPER)
+    martlet("unit", "start", FOLDER / "keeper.service")
+    (volume,) = until("the volume is listed", lambda: [row["name"] for row in query("volume", "list")])
+    source, said = home(volume), FOLDER / "move.txt"
+    target = next(name for name in NODES if name != source)
+    checksum = "sha256sum /var/lib/keeper/data"
+    before, freezers = sh(source, checksum), [freezer(name) for name in ("n2", "n3")]
+    words = command("volume", "move", volume, target, "--rate", "200KiB", "--host", "10.99.0.1:2390", "--timeout", "3m")
+    with said.open("w") as file, subprocess.Popen(words, stderr=file) as move:
+        until("the copy has begun", lambda: "copying" in said.read_text())
+        try:
+            for path in freezers:
+                path.write_text("1")
+            until("the command names the store", lambda: "cannot reach the store" in said.read_text(), 30)
+        finally:
+            for path in freezers:
+                path.write_text("0")
+    assert move.returncode == 0, said.read_text()
+    assert home(volume) == target and sh(target, checksum) == before
 
 
 def test_the_log_names_the_watchdog():

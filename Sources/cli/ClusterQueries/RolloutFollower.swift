@@ -52,7 +52,7 @@ package final class RolloutFollower {
     }
 
     private func awaitEnd(of id: UInt64, timeout: Instant.Span?) throws(CommandError) {
-        let mirror = ClusterMirror(try session.client(), RecordKind.updating)
+        let mirror = ClusterMirror(try session.client(), RecordKind.updating, needsQuorum: true)
         mirror.onNotice = { [self, unowned mirror] _ in if mirror.isLoaded { cluster = mirror.view }
         }
         defer { mirror.close() }

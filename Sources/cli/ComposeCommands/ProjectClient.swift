@@ -68,7 +68,8 @@ struct ProjectClient {
         until isOver: (ClusterView) -> Bool
     ) throws(CommandError) -> Bool {
         let mirror = ClusterMirror(
-            try session.client(), kinds, optional: [.services] + more, in: try scope())
+            try session.client(), kinds, optional: [.services] + more, in: try scope(),
+            needsQuorum: true)
         defer { mirror.close() }
         let end = span.map { session.loop.now + $0 } ?? .never
         while session.loop.now < end, !session.loop.isStopping {
@@ -78,19 +79,13 @@ struct ProjectClient {
             {
                 return true
             }
-            guard let reason = mirror.staleness ?? storeFailure() else {
+            guard let reason = mirror.staleness else {
                 remind()
                 continue
             }
             session.note("cannot follow project '\(name)': \(reason); retrying")
         }
         return false
-    }
-
-    /// A member without a quorum keeps its watches open, so only a read shows that nothing can change.
-    private func storeFailure() -> String? {
-        do { _ = try scope() } catch { return error.message }
-        return nil
     }
 
     /// Shows the progress until the deployment or removal has ended, and throws unless it has succeeded.

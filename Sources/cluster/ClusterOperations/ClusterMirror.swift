@@ -12,12 +12,13 @@ package final class ClusterMirror {
     /// The kinds that cannot be followed at present, with the reason.
     private var interruptions: [RecordKind: String] = [:]
     private var replicas: [Replica] = []
+    private var probe: QuorumProbe?
 
     /// The view does not wait for `optional` kinds that cannot be read. A nil `namespace` stands
-    /// for all.
+    /// for all. With `needsQuorum`, the view is also stale while the store cannot take a write.
     package init(
         _ client: Client, _ required: [RecordKind], optional: [RecordKind] = [],
-        in namespace: String? = nil
+        in namespace: String? = nil, needsQuorum: Bool = false
     ) {
         for kind in required + optional.filter({ !required.contains($0) }) {
             guard let prefix = kind.prefix(of: namespace) else { continue }
@@ -27,6 +28,7 @@ package final class ClusterMirror {
                     self?.handle($0, kind, isRequired: required.contains(kind))
                 })
         }
+        if needsQuorum { probe = QuorumProbe(client, key: SystemKeys.machines) }
     }
 
     /// Whether every kind has been read once.
@@ -34,7 +36,8 @@ package final class ClusterMirror {
 
     /// Why the view may be out of date; nil if it is current.
     package var staleness: String? {
-        interruptions.values.min() ?? (isLoaded ? nil : "the store has not been read yet")
+        interruptions.values.min() ?? probe?.failure
+            ?? (isLoaded ? nil : "the store has not been read yet")
     }
 
     private func handle(_ notice: Replica.Notice, _ kind: RecordKind, isRequired: Bool) {
@@ -48,5 +51,8 @@ package final class ClusterMirror {
         onNotice(notice)
     }
 
-    package func close() { for replica in replicas { replica.cancel() } }
+    package func close() {
+        for replica in replicas { replica.cancel() }
+        probe?.close()
+    }
 }

@@ -68,7 +68,7 @@ package struct VolumeClient {
 
     /// Shows the operation's progress, and returns its record when it has ended.
     package func follow(_ operation: VolumeOperation) throws(CommandError) -> VolumeOperation {
-        let mirror = ClusterMirror(try session.client(), [.volumes], in: scope)
+        let mirror = ClusterMirror(try session.client(), [.volumes], in: scope, needsQuorum: true)
         defer { mirror.close() }
         var (shown, changed, last) = ("", session.loop.now, operation)
         let deadline = session.globalOptions.timeout.map { session.loop.now + $0.span } ?? .never

@@ -29,7 +29,8 @@ struct VolumeDrain {
 
     /// A copy takes as long as its data needs, so there is no default timeout.
     func wait() throws(CommandError) {
-        let mirror = ClusterMirror(try session.client(), RecordKind.scheduling + [.volumes])
+        let mirror = ClusterMirror(
+            try session.client(), RecordKind.scheduling + [.volumes], needsQuorum: true)
         defer { mirror.close() }
         let deadline = session.globalOptions.timeout.map { session.loop.now + $0.span } ?? .never
         var shown: [String] = []
