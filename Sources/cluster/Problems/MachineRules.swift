@@ -36,11 +36,11 @@ extension ClusterView {
     /// A machine that was drained first is expected to go, but is not forgotten.
     private func offline(_ name: String) -> Finding {
         let isDrained = marks[name]?.draining == true
-        var cause = isDrained ? "is offline after its drain" : "is offline"
+        var cause = isDrained ? "is offline, and has been told to drain" : "is offline"
         if rebootLocks[name]?.granted ?? 0 != 0 { cause = "has not come back from its reboot" }
         if nodes[name] != nil {
             cause += ": martlet-discovery reports, but martlet-scheduler does not. "
-            cause += "Start it there, or its units may run twice"
+            cause += "Unless the machine has just booted, start it, or its units may run twice"
         }
         let problem = problem(
             "machine/\(name)", .machineOffline, isDrained ? .warning : .error, on: name, cause,
