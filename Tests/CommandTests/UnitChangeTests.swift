@@ -181,6 +181,26 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.out.contains("waiting for 'w@2.service' to pass its health check"))
     }
 
+    @Test(arguments: [true, false]) func anUnchangedFileNamesItsUnfinishedUpdate(isDone: Bool) {
+        store("w@.service", counted)
+        var record = RolloutRecord(hash: Hash64.of(Array(counted.utf8)))
+        if isDone { record.phase = .done }
+        stage.store.set(SystemKeys.key("rollouts/w@.service"), record.encoded)
+        #expect(run("unit apply -f FILE", "w@.service", counted.utf8) == 0)
+        #expect(stage.out.contains("nothing to change"))
+        #expect(stage.err.contains("'martlet unit update w@.service'") != isDone, "\(stage.err)")
+    }
+
+    @Test(arguments: [("80", false), ("auto:80", true)])
+    func runSaysWhatOpeningItsPortTakes(port: String, needsMachines: Bool) {
+        place("other.service", on: "m1", UnitReport(active: "active"))
+        stage.store.set(
+            key(SystemKeys.networkStatuses, "m1"), NetworkStatus(hasFirewall: true).encoded)
+        #expect(stage.run("run nginx --port \(port) --no-block") == 0, "\(stage.err)")
+        #expect(stage.err.contains("firewall of 'm1'. To open it, add '--public 80'"))
+        #expect(stage.err.contains("a machine of its own") == needsMachines)
+    }
+
     @Test func aUnitWithoutAFileIsListedAndDestroyed() {
         stage.store.set(
             SystemKeys.report(of: "old@1.service", by: "m1"), UnitReport(active: "active").encoded)

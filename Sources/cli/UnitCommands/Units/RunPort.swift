@@ -12,6 +12,8 @@ struct RunPort {
     let opened: PortRange?
     /// For `--port`, the port that `--public` would open.
     let clusterPort: UInt16?
+    /// Whether the machine's port is chosen when an instance starts.
+    var isAutomatic: Bool { !publication.contains(":") && opened == nil }
 
     /// `PORT`, `HOST-PORT:PORT` or `auto:PORT`, for the cluster's own machines.
     init(port text: String) throws(CommandError) {

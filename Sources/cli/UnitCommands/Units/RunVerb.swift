@@ -133,13 +133,18 @@ package struct RunVerb: Verb {
 
     /// The unit is running by now, so firewalls that cannot be read are no failure.
     private func noteClosedPorts(of file: LocalUnitFile, _ session: CommandContext) {
-        let published = port.compactMap { try? RunPort(port: $0).clusterPort }
+        let ports = port.compactMap { try? RunPort(port: $0) }
+        let published = ports.compactMap(\.clusterPort)
         guard !published.isEmpty,
             let view = try? session.read(ClusterReader([.machines, .network])).view
         else { return }
         let opened = UnitSpec(file.text, of: file.name).publicPorts
         for closed in ClosedPort.all(among: published, public: opened, in: view) {
-            session.note("\(closed.sentence). To open it, add '--public \(closed.port)'".printable)
+            let isAutomatic = ports.contains { $0.isAutomatic && $0.clusterPort == closed.port }
+            let advice =
+                "To open it, add '--public \(closed.port)'"
+                + (isAutomatic ? "; each instance then needs a machine of its own" : "")
+            session.note("\(closed.sentence). \(advice)".printable)
         }
     }
 

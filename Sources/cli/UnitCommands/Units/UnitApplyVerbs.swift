@@ -191,6 +191,7 @@ package struct UnitApplyVerb: Verb {
         let pruned = prune ? UnitChange.pruning(known, keeping: Set(drafts.map(\.name))) : []
         let changes = try session.changes(drafts, known) + pruned
         session.printChanges(changes, of: drafts.count)
+        UnfinishedUpdates.note(of: drafts, besides: changes, session)
         guard !dryRun, !changes.isEmpty else { return }
         let lost = changes.filter { $0.new == nil }.map(\.name)
         if !lost.isEmpty { try session.confirm(yes, "stop and delete \(Formatting.names(lost))") }
@@ -204,6 +205,7 @@ extension CommandContext {
     func apply(_ drafts: [LocalUnitFile], noBlock: Bool) throws(CommandError) -> Int {
         let changes = try changes(drafts, try storedUnits())
         printChanges(changes, of: drafts.count)
+        UnfinishedUpdates.note(of: drafts, besides: changes, self)
         try applyChanges(changes, noBlock: noBlock)
         return changes.count
     }
