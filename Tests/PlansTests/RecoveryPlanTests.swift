@@ -161,6 +161,8 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         #expect(progress == .waiting("'n2': catching up"))
         progress = wait.progress(RecoverySurvey([first(2), second, lost(3)]))
         #expect(progress == .done(members: ["n1", "n2"], missing: ["10.0.0.3"]))
+        progress = wait.progress(RecoverySurvey([first(2), second, lost(4), lost(3)]))
+        #expect(progress == .done(members: ["n1", "n2"], missing: ["10.0.0.3", "10.0.0.4"]))
         let failed = machine(1, RecoveryStatusResponse(failedID: 7, failure: "no space"))
         progress = wait.progress(RecoverySurvey([failed]))
         #expect(progress == .failed("it was undone: no space"))

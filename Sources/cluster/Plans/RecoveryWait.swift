@@ -48,7 +48,7 @@ package struct RecoveryWait: Equatable, Sendable {
         }
         return .done(
             members: voters.map(\.name).sorted(),
-            missing: survey.machines.map(\.address).filter { !expected.contains($0) })
+            missing: survey.machines.map(\.address).filter { !expected.contains($0) }.sorted())
     }
 
     private mutating func expect(_ survey: RecoverySurvey) {
