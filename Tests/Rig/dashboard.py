@@ -25,6 +25,8 @@ URL = "http://127.0.0.1:2389/"
 SECURE_URL = "https://10.99.0.1:2389/"
 ENTER = "\ue007"
 HOSTILE = "<img src=x onerror=document.title='owned'>"
+# Seconds. A machine installs a release at a low priority, which took 108 s beside three other clusters.
+INSTALLATION = 400
 WEB = f"""\
 [Service]
 ExecStartPre=/bin/echo "{HOSTILE}"
@@ -214,7 +216,7 @@ def test_a_bad_release_from_a_members_server_stops_at_its_first_machine():
     page.type("[name=password]", "opensesame" + ENTER)
     upload()
     roll_out()
-    page.sees("failed", ".badge", patience=120)
+    page.sees("failed", ".badge", patience=INSTALLATION)
     configure("n4", "")
     page.sees("rolled back", ".badge", patience=120)
     page.sees("100.0 %", ".tile")
@@ -236,7 +238,7 @@ def test_a_rollout_is_followed_to_its_end():
     page.click("Pause", "section:first-child")
     page.sees("paused", ".badge")
     page.click("Resume", "section:first-child")
-    page.sees("updated", ".badge", patience=120)
+    page.sees("updated", ".badge", patience=INSTALLATION)
     picture("rollout")
     page.sees("complete", ".badge", patience=400)
     assert query("status")["versions"] == {"2": 4}
