@@ -28,6 +28,8 @@ final class AddressFollower {
     private let settings: StoreSettings
     private let onChange: (String) -> Void
     private var address: String
+    /// The source of the route to `address`, which changes when the machine loses that address.
+    private var source: String?
     private var stamp: FileStamp?
     private var lastLookup = Instant.zero
 
@@ -35,6 +37,15 @@ final class AddressFollower {
         self.settings = settings
         self.address = address
         self.onChange = onChange
+        source = ThisMachine.source(towards: address)
+    }
+
+    /// True once after the machine has lost or regained its address. A member is told its next address
+    /// only after its store has restarted, and a lock may not outlast dead connections for so long.
+    func hasRouteChanged() -> Bool {
+        let previous = source
+        source = ThisMachine.source(towards: address)
+        return source != previous
     }
 
     /// Listing the interfaces costs far more than a look at the file, so it is done less often.
@@ -44,7 +55,7 @@ final class AddressFollower {
         guard current != stamp || isDue else { return }
         (stamp, lastLookup) = (current, now)
         guard let found = settings.machineAddress, found != address else { return }
-        address = found
+        (address, source) = (found, ThisMachine.source(towards: found))
         onChange(found)
     }
 }

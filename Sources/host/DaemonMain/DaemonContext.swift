@@ -150,6 +150,7 @@ package final class DaemonContext {
         let check = Timer(on: loop) { [weak self, loop] _ in
             self?.checkService()
             self?.addressFollower?.check(at: loop.now)
+            if self?.addressFollower?.hasRouteChanged() == true { self?.endpointSync?.reconnect() }
         }
         if notify.isWanted || addressFollower != nil { check.start(every: Limits.serviceCheck) }
         let resident = (
