@@ -10,6 +10,7 @@ from dashboard_pages import browser, picture, serve
 from image_nodes import destructive, main, needs, node, rig, slow, until, write
 from releases import (
     FOLDER,
+    INSTALLATION,
     MARTLET,
     bundle,
     command,
@@ -25,8 +26,6 @@ URL = "http://127.0.0.1:2389/"
 SECURE_URL = "https://10.99.0.1:2389/"
 ENTER = "\ue007"
 HOSTILE = "<img src=x onerror=document.title='owned'>"
-# Seconds. A machine installs a release at a low priority, which took 108 s beside three other clusters.
-INSTALLATION = 400
 WEB = f"""\
 [Service]
 ExecStartPre=/bin/echo "{HOSTILE}"

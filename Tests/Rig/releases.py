@@ -18,6 +18,8 @@ STATE = pathlib.Path(os.environ.get("MARTLET_STATE") or ROOT / ".martlet")
 KEY = os.environ.get("MARTLET_RELEASE_KEY") or STATE / "keys" / "release.pem"
 TEMPORARY = tempfile.TemporaryDirectory(prefix="martlet-updates-")
 FOLDER = pathlib.Path(TEMPORARY.name)
+# Seconds. A machine installs a release at a low priority, which took 108 s beside three other clusters.
+INSTALLATION = 400
 
 
 def release(*words):

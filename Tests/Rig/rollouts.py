@@ -9,6 +9,7 @@ from clusters import FOUR
 from image_nodes import add, destructive, main, rig, slow, until, write
 from releases import (
     FOLDER,
+    INSTALLATION,
     await_event,
     bundle,
     command,
@@ -91,7 +92,7 @@ def order():
 
 
 def rollout(*options, code=0):
-    return martlet("update", "rollout", *options, *SKIP, "--soak", "2s", "--yes", "--timeout", "5m", code=code)
+    return martlet("update", "rollout", *options, *SKIP, "--soak", "2s", "--yes", "--timeout", "10m", code=code)
 
 
 def versions():
@@ -163,9 +164,9 @@ def test_a_later_failure_rolls_the_canary_back():
     second = order()[1]
     fail_trial_boots(second)
     rollout("2", "--no-block")
-    until("it has failed", lambda: state().get("rolling_back"), patience=180)
+    until("it has failed", lambda: state().get("rolling_back"), patience=2 * INSTALLATION)
     configure(second, "")
-    assert f"version 2 failed on '{second}'" in martlet("update", "rollout", "--timeout", "5m", code=1).stderr
+    assert f"version 2 failed on '{second}'" in martlet("update", "rollout", "--timeout", "10m", code=1).stderr
     assert set(versions().values()) == {"1"} and "rolled back from version 2" in history("n4")
     until("the floor is restored", lambda: "downgrade" not in martlet("update", "plan", "1.5", code=None).stdout)
 
@@ -174,10 +175,14 @@ def test_a_later_failure_rolls_the_canary_back():
 def test_a_check_that_the_old_version_fails_too_blames_the_machine():
     configure("n4", "health-unit = once.service\nboot-deadline = 1s\n")
     rollout("2", "--no-block")
-    until("it does not reboot", lambda: "unhealthy already" in martlet("update", "why", "--machine", "n4").stdout)
+    until(
+        "it does not reboot",
+        lambda: "unhealthy already" in martlet("update", "why", "--machine", "n4").stdout,
+        patience=INSTALLATION,
+    )
     # The transient unit is gone after the next boot, of either version.
     sh("n4", "systemd-run --unit=once.service sleep infinity")
-    error = martlet("update", "rollout", "--timeout", "5m", code=1).stderr
+    error = martlet("update", "rollout", "--timeout", "10m", code=1).stderr
     assert "halted: 'n4' fails the same check on its previous version" in error and not state()["rolling_back"], error
     martlet("update", "abort")
     configure("n4", "")
@@ -199,7 +204,11 @@ def test_an_application_that_fails_on_the_canary_rolls_it_back():
 def test_an_abort_withdraws_what_is_installed():
     configure("n4", "window = Mon 00:00 1m\n")
     rollout("2", "--no-block")
-    until("n4 waits", lambda: "maintenance window" in martlet("update", "status", "--machine", "n4").stdout)
+    until(
+        "n4 waits",
+        lambda: "maintenance window" in martlet("update", "status", "--machine", "n4").stdout,
+        patience=INSTALLATION,
+    )
     martlet("update", "abort")
     await_event("n4", "withdrew version 2")
     assert query("update", "status", "--machine", "n4")["slots"][1]["state"] == "empty"
@@ -217,7 +226,7 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
         with subprocess.Popen(start, stdout=subprocess.PIPE, text=True) as cli:
             assert any("n4: " in line for line in cli.stdout)
             subprocess.run(["pkill", "-KILL", "-f", str(FOLDER / "cluster" / "config")], check=True)
-        until("it has halted", lambda: state().get("phase") == "halted")
+        until("it has halted", lambda: state().get("phase") == "halted", patience=INSTALLATION)
         until("status shows it", lambda: "use 'martlet update unlock n4'" in martlet("status").stdout)
         assert "is offline" in martlet("update", "resume", code=1).stderr
         assert [versions()[name] for name in NODES[:3]] == ["1"] * 3
@@ -225,12 +234,12 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
         until("n4 has released the lock", lambda: query("status")["reboot_locks"] == [])
         martlet("update", "abort")
         rollout("2", "--no-block")
-        until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"), pause=0.25)
+        until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"), INSTALLATION, pause=0.25)
         martlet("update", "pause")
         until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
         assert "paused" in martlet("update", "rollout", code=1).stderr and query("status")["versions"]["1"] >= 3
         martlet("update", "resume")
-        assert "complete" in martlet("update", "rollout", "--timeout", "5m").stdout
+        assert "complete" in martlet("update", "rollout", "--timeout", "10m").stdout
     assert traffic["requests"] > 1000 and traffic["failures"] == [], traffic
     assert versions() == {**dict.fromkeys(NODES, "2"), "n5": "1"}
     assert "no machine needs version 2" in plan(code=0)
