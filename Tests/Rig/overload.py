@@ -39,6 +39,12 @@ KEEPER = """\
 StateDirectory=keeper
 ExecStart=sh -ec 'cd $STATE_DIRECTORY; test -e data || head -c 1M /dev/urandom >data; exec sleep infinity'
 """
+LATE = """\
+[Service]
+ExecStartPre=sh -c 'until test -e /run/late; do sleep 1; done'
+ExecStart=sleep infinity
+TimeoutStartSec=5min
+"""
 
 
 def setup():
@@ -130,25 +136,39 @@ def test_starved_members_recover_without_a_storm_of_handshakes():
     assert not abandoned, f"clients gave up {len(abandoned)} handshakes"
 
 
-def test_a_move_says_that_the_store_has_no_quorum_and_then_ends():
+@contextlib.contextmanager
+def succeeding(*words):
+    """Runs the CLI against n1 meanwhile, and yields a function that returns its standard error so far."""
+    said = FOLDER / f"{words[0]}.txt"
+    line = command(*words, "--host", "10.99.0.1:2390", "--timeout", "3m")
+    with said.open("w") as file, subprocess.Popen(line, stderr=file) as process:
+        yield said.read_text
+    assert process.returncode == 0, said.read_text()
+
+
+def test_a_move_and_a_start_say_that_the_store_has_no_quorum_and_then_end():
+    (FOLDER / "late.service").write_text(LATE)
     (FOLDER / "keeper.service").write_text(KEEPER)
     martlet("unit", "start", FOLDER / "keeper.service")
     (volume,) = until("the volume is listed", lambda: [row["name"] for row in query("volume", "list")])
-    source, said = home(volume), FOLDER / "move.txt"
+    source = home(volume)
     target = next(name for name in NODES if name != source)
     checksum = "sha256sum /var/lib/keeper/data"
     before, freezers = sh(source, checksum), [freezer(name) for name in ("n2", "n3")]
-    words = command("volume", "move", volume, target, "--rate", "200KiB", "--host", "10.99.0.1:2390", "--timeout", "3m")
-    with said.open("w") as file, subprocess.Popen(words, stderr=file) as move:
-        until("the copy has begun", lambda: "copying" in said.read_text())
-        try:
-            for path in freezers:
-                path.write_text("1")
-            until("the command names the store", lambda: "cannot reach the store" in said.read_text(), 30)
-        finally:
-            for path in freezers:
-                path.write_text("0")
-    assert move.returncode == 0, said.read_text()
+    with succeeding("unit", "start", FOLDER / "late.service") as start:
+        until("the start says what it waits for", lambda: "waiting for late.service" in start(), 30)
+        with succeeding("volume", "move", volume, target, "--rate", "200KiB") as move:
+            until("the copy has begun", lambda: "copying" in move())
+            try:
+                for path in freezers:
+                    path.write_text("1")
+                until("the move names the store", lambda: "cannot reach the store" in move(), 30)
+                until("the start names the store", lambda: "cannot follow the units" in start(), 30)
+            finally:
+                for path in freezers:
+                    path.write_text("0")
+        for name in NODES:
+            node(name, "touch", "/run/late")
     assert home(volume) == target and sh(target, checksum) == before
 
 

@@ -63,13 +63,15 @@ extension CommandContext {
     /// read them. A nil `namespace` stands for all.
     package func watchUnits(
         for span: Instant.Span, in namespace: String?, withProgress: Bool = false,
-        until isOver: (ClusterView) -> Bool
+        remind: () -> Void = {}, until isOver: (ClusterView) -> Bool
     ) throws(CommandError) -> (ClusterView, Bool) {
         let mirror = ClusterMirror(
             try client(), RecordKind.scheduling, optional: withProgress ? RecordKind.progress : [],
-            in: namespace)
+            in: namespace, needsQuorum: true)
         defer { mirror.close() }
-        let held = loop.run(for: span) { mirror.isLoaded && isOver(mirror.view) }
+        let held = follow("the units", in: mirror, for: span, remind: remind) {
+            mirror.isLoaded && isOver(mirror.view)
+        }
         return (mirror.view, held)
     }
 }

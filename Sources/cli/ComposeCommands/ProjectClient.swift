@@ -14,9 +14,6 @@ struct ProjectClient {
     let name: String
     let session: CommandContext
 
-    /// A deployment that has not changed for this long is shown again, and so is a lost store.
-    private static let reminder = Instant.Span.seconds(10)
-
     init(_ name: String, _ session: CommandContext) { (self.name, self.session) = (name, session) }
 
     private var kinds: [RecordKind] { RecordKind.scheduling + ClusterView.projectKinds }
@@ -71,21 +68,9 @@ struct ProjectClient {
             try session.client(), kinds, optional: [.services] + more, in: try scope(),
             needsQuorum: true)
         defer { mirror.close() }
-        let end = span.map { session.loop.now + $0 } ?? .never
-        while session.loop.now < end, !session.loop.isStopping {
-            let pause = min(ProjectClient.reminder, end.since(session.loop.now))
-            if session.loop.run(
-                for: pause, until: { mirror.staleness == nil && isOver(mirror.view) })
-            {
-                return true
-            }
-            guard let reason = mirror.staleness else {
-                remind()
-                continue
-            }
-            session.note("cannot follow project '\(name)': \(reason); retrying")
+        return session.follow("project '\(name)'", in: mirror, for: span, remind: remind) {
+            mirror.staleness == nil && isOver(mirror.view)
         }
-        return false
     }
 
     /// Shows the progress until the deployment or removal has ended, and throws unless it has succeeded.

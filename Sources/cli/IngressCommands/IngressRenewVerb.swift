@@ -81,10 +81,10 @@ package struct IngressRenewVerb: Verb {
     )
         throws(CommandError) -> DomainCertificate
     {
-        let mirror = ClusterMirror(try session.client(), [.network, .machines])
+        let mirror = ClusterMirror(try session.client(), [.network, .machines], needsQuorum: true)
         defer { mirror.close() }
         var (new, failure) = (DomainCertificate?.none, String?.none)
-        _ = session.loop.run(for: IngressLimits.orderTimeout) {
+        _ = session.follow("the order", in: mirror, for: IngressLimits.orderTimeout) {
             guard mirror.isLoaded else { return false }
             let view = mirror.view
             new = view.ingress.certificates[host].flatMap { $0 == old ? nil : $0 }

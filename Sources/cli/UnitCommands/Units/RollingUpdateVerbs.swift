@@ -22,14 +22,16 @@ extension CommandContext {
     fileprivate func waitForRollout(_ change: UnitChange) throws(CommandError) {
         let scope = try scope(of: [change.name])
         var wait = RolloutWait(change, timeout: globalOptions.timeout?.span, at: loop.now)
-        var display = WaitDisplay(self)
+        let display = WaitDisplay(self)
         let pulse = Timer(on: loop) { _ in }
         pulse.start(every: .seconds(1))
         defer { pulse.close() }
         // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
         repeat {
             let span = wait.deadline.since(loop.now)
-            _ = try watchUnits(for: span, in: scope, withProgress: true) { view in
+            _ = try watchUnits(
+                for: span, in: scope, withProgress: true, remind: display.remind
+            ) { view in
                 let warning = wait.step(view, at: loop.now)
                 display.show(wait.summary, wait.pull.map { [$0] } ?? [])
                 if let warning { note(warning) }

@@ -48,11 +48,13 @@ extension CommandContext {
         let pulse = Timer(on: loop) { _ in }
         pulse.start(every: Limits.settleTick)
         defer { pulse.close() }
-        var display = WaitDisplay(self)
+        let display = WaitDisplay(self)
         // Each round reads the state again, so a stale copy cannot prolong the wait for ever.
         while true {
             let span = wait.deadline.since(loop.now)
-            let (view, _) = try watchUnits(for: span, in: scope, withProgress: true) { view in
+            let (view, _) = try watchUnits(
+                for: span, in: scope, withProgress: true, remind: display.remind
+            ) { view in
                 wait.step(view, at: loop.now)
                 if let bar = wait.summary { display.show(bar, wait.pulls) }
                 return wait.isOver(at: loop.now)
@@ -62,21 +64,30 @@ extension CommandContext {
     }
 }
 
-/// Shows the progress of a wait. Without a terminal, it only names each image that is pulled, once.
-struct WaitDisplay {
+/// Shows the progress of a wait. Without a terminal, it names each image that is pulled, and how far
+/// a long wait has come.
+final class WaitDisplay {
     private let session: CommandContext
     private var shown = ""
+    private var reminded = ""
+    private var isPulling = false
     private var images: Set<String> = []
 
     init(_ session: CommandContext) { self.session = session }
 
-    mutating func show(_ bar: String, _ pulls: [ImagePull]) {
+    func show(_ bar: String, _ pulls: [ImagePull]) {
         if bar != shown { session.terminal.show(bar: bar) }
-        shown = bar
+        (shown, isPulling) = (bar, !pulls.isEmpty)
         guard !session.terminal.err.isTerminal else { return }
         for pull in pulls where images.insert(pull.image).inserted {
             session.note("pulling \(pull.image.printable)")
         }
+    }
+
+    func remind() {
+        guard !session.terminal.err.isTerminal, !isPulling, shown != reminded else { return }
+        reminded = shown
+        session.note(shown.printable)
     }
 }
 
