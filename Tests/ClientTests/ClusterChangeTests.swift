@@ -20,6 +20,9 @@ extension FakeMember {
             case .treeWatch: request.part(TreeResponse(index: UInt64(revision), created: true))
             case .leaseGrant: request.answer(LeaseGrantResponse(id: Int64(value), ttl: 600))
             case .txn: request.answer(TxnResponse(header: header))
+            case .sessionOpen:
+                request.answer(SessionOpenResponse(id: request.decoded(SessionOpenRequest.self).id))
+            case .once: request.answer(OnceResponse(answer: TxnResponse(header: header).encoded))
             case .campaign: break
             default: request.serve()
             }
@@ -100,10 +103,10 @@ extension FakeMember {
         bench.run { records.isSettled }
         bench.members[0].goDown()
         #expect(bench.range().isSuccess)
-        bench.run { bench.members[1].count(.txn) == 1 }
+        bench.run { bench.members[1].count(.once) == 1 }
         #expect(ended == ["lease", "campaign"])
         let methods = bench.members[1].requests.map(\.header.method)
-        #expect(methods.filter { $0 == .leaseGrant || $0 == .txn } == [.leaseGrant, .txn])
+        #expect(methods.filter { $0 == .leaseGrant || $0 == .once } == [.leaseGrant, .once])
     }
 
     @Test func askingOneMemberOfAnotherClusterChangesNothing() {

@@ -44,6 +44,8 @@ LATE = """\
 ExecStartPre=sh -c 'until test -e /run/late; do sleep 1; done'
 ExecStart=sleep infinity
 TimeoutStartSec=5min
+[X-Martlet]
+Global=yes
 """
 
 
@@ -170,6 +172,42 @@ def test_a_move_and_a_start_say_that_the_store_has_no_quorum_and_then_end():
         for name in NODES:
             node(name, "touch", "/run/late")
     assert home(volume) == target and sh(target, checksum) == before
+
+
+def restart_while_stalled(member, witness):
+    """Restarts late.service everywhere, since any machine may be a client of the member."""
+
+    def running():
+        listed = martlet("unit", "list", "--host", f"10.99.0.{witness[1:]}:2390", "--timeout", "30s").stdout
+        return sum({"late.service", "running"} <= set(line.split()) for line in listed.splitlines())
+
+    stalled = freezer(member)
+    try:
+        stalled.write_text("1")
+        for name in NODES:
+            sh(name, "rm /run/late; systemctl restart --no-block late.service")
+        until("the restarts are reported through other members", lambda: running() == 0)
+        for name in NODES:
+            sh(name, "touch /run/late")
+        until("their ends are reported too", lambda: running() == len(NODES))
+    finally:
+        stalled.write_text("0")
+    throughout("the last reports stay", lambda: running() == len(NODES), 2)
+
+
+def test_a_report_that_waited_in_a_stalled_member_does_not_replace_a_later_one():
+    def leader():
+        members = (query("status") or {}).get("members", [])
+        return next((row["name"] for row in members if row.get("role") == "leader"), None)
+
+    for name in NODES:
+        sh(name, "systemctl service-watchdogs no; rm -f /run/slow-handshakes; touch /run/late")
+    (FOLDER / "late.service").write_text(LATE)
+    martlet("unit", "start", FOLDER / "late.service")
+    witness = until("there is a leader", leader)
+    for member in NODES:
+        if member != witness:
+            restart_while_stalled(member, witness)
 
 
 def test_the_log_names_the_watchdog():

@@ -6,6 +6,10 @@ internal import Wire
 /// when it stops. Writes that fail are retried when the store is available again.
 package final class LeasedRecords {
     private let client: Client
+    /// An attempt that has timed out can wait in a slow member, and be executed after later writes.
+    /// It would bring back an old value, or move its key to a lease that nobody keeps alive. In a
+    /// session, the store refuses it.
+    private let session: WriteSession
     private let leaseID: () -> Int64
     /// Called with the reason when writing starts to fail, and with nil when it recovers.
     private let onFailure: (String?) -> Void
@@ -28,6 +32,7 @@ package final class LeasedRecords {
         onFailure onTrouble: @escaping (String?) -> Void
     ) {
         self.client = client
+        session = WriteSession(client, ttl: Limits.sessionSeconds)
         self.leaseID = leaseID
         self.onFailure = onTrouble
         pause = Timer(on: client.loop) { [weak self] _ in self?.push() }
@@ -101,9 +106,15 @@ package final class LeasedRecords {
                     .put(PutRequest(key: line.key, value: $0, lease: lease))
                 } ?? .deleteRange(DeleteRangeRequest(key: line.key)))
         }
-        // Only this machine writes these keys, so the transaction is idempotent.
-        client.transact(TxnRequest(success: operations), CallPolicy(mayRepeat: true)) {
-            then($0.map { _ in })
+        let request = TxnRequest(success: operations)
+        _ = session.write(.txn, request.encoded, CallPolicy()) {
+            [client] (outcome: Result<TxnResponse, ClientFailure>) in
+            // Cluster version 1 has no sessions. A full store opens none, but it deletes keys.
+            guard case .failure(let failure) = outcome,
+                failure.code == .versionTooLow
+                    || failure.code == .noSpace && lines.allSatisfy({ $0.value == nil })
+            else { return then(outcome.map { _ in }) }
+            client.transact(request, CallPolicy(mayRepeat: true)) { then($0.map { _ in }) }
         }
     }
 
