@@ -27,7 +27,7 @@ final class QuorumProbe {
         call = client.range(RangeRequest(key: key, countOnly: true), policy) { [weak self] in
             guard let self else { return }
             if case .failure(let error) = $0, error.code != .notPermitted {
-                failure = failure ?? error.message
+                failure = failure ?? "\(error.message) (the store may have lost its quorum)"
             } else {
                 failure = nil
             }

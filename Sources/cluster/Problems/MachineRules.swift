@@ -40,7 +40,7 @@ extension ClusterView {
         if rebootLocks[name]?.granted ?? 0 != 0 { cause = "has not come back from its reboot" }
         if nodes[name] != nil {
             cause += ": martlet-discovery reports, but martlet-scheduler does not. "
-            cause += "Unless the machine has just booted, start it, or its units may run twice"
+            cause += "Unless the machine has just booted, start that daemon, or units may run twice"
         }
         let problem = problem(
             "machine/\(name)", .machineOffline, isDrained ? .warning : .error, on: name, cause,
