@@ -186,9 +186,20 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         var record = RolloutRecord(hash: Hash64.of(Array(counted.utf8)))
         if isDone { record.phase = .done }
         stage.store.set(SystemKeys.key("rollouts/w@.service"), record.encoded)
-        #expect(run("unit apply -f FILE", "w@.service", counted.utf8) == 0)
+        let code = run("unit apply -f FILE --timeout 1s", "w@.service", counted.utf8)
+        #expect(code == (isDone ? 0 : 1))
         #expect(stage.out.contains("nothing to change"))
         #expect(stage.err.contains("'martlet unit update w@.service'") != isDone, "\(stage.err)")
+    }
+
+    @Test func anUnchangedFileFailsIfItsUpdateHasStopped() {
+        store("w@.service", counted)
+        var record = RolloutRecord(hash: Hash64.of(Array(counted.utf8)))
+        record.phase = .stopped
+        stage.store.set(SystemKeys.key("rollouts/w@.service"), record.encoded)
+        #expect(run("unit apply -f FILE --no-block", "w@.service", counted.utf8) == 0)
+        #expect(run("unit apply -f FILE", "w@.service", counted.utf8) == 1)
+        #expect(stage.err.contains("the update of 'w@.service' has stopped"), "\(stage.err)")
     }
 
     @Test(arguments: [("80", false), ("auto:80", true)])

@@ -29,9 +29,18 @@ package struct UnitGoal {
     private let spec: UnitSpec
     private let hash: UInt64
     /// The unit was running, and gets another file by a rolling update.
-    private let isUpdate: Bool
+    private var isUpdate: Bool
     /// The unit itself, or the instances that a template's count creates.
     private let units: [String]
+
+    /// The goal of an earlier command that gave the unit its file; nil if that update has finished.
+    package init?(unfinishedUpdateOf name: UnitName, in view: ClusterView) {
+        guard view.unfinishedUpdate(of: name.description) != nil,
+            let desired = view.desiredStates[name.description], desired.target == .launched
+        else { return nil }
+        self.init(UnitChange(name: name, old: nil, new: desired), .started)
+        isUpdate = !spec.isJob
+    }
 
     package init(_ change: UnitChange, _ kind: Kind) {
         let (name, old) = (change.name, change.old?.spec)

@@ -191,11 +191,11 @@ package struct UnitApplyVerb: Verb {
         let pruned = prune ? UnitChange.pruning(known, keeping: Set(drafts.map(\.name))) : []
         let changes = try session.changes(drafts, known) + pruned
         session.printChanges(changes, of: drafts.count)
-        UnfinishedUpdates.note(of: drafts, besides: changes, session)
-        guard !dryRun, !changes.isEmpty else { return }
+        let unfinished = UnfinishedUpdates.note(of: drafts, besides: changes, session)
+        guard !dryRun else { return }
         let lost = changes.filter { $0.new == nil }.map(\.name)
         if !lost.isEmpty { try session.confirm(yes, "stop and delete \(Formatting.names(lost))") }
-        try session.applyChanges(changes, noBlock: noBlock)
+        try session.applyChanges(changes, unfinished, noBlock: noBlock)
     }
 }
 
@@ -205,8 +205,8 @@ extension CommandContext {
     func apply(_ drafts: [LocalUnitFile], noBlock: Bool) throws(CommandError) -> Int {
         let changes = try changes(drafts, try storedUnits())
         printChanges(changes, of: drafts.count)
-        UnfinishedUpdates.note(of: drafts, besides: changes, self)
-        try applyChanges(changes, noBlock: noBlock)
+        let unfinished = UnfinishedUpdates.note(of: drafts, besides: changes, self)
+        try applyChanges(changes, unfinished, noBlock: noBlock)
         return changes.count
     }
 
@@ -239,15 +239,17 @@ extension CommandContext {
                 : changes.map { "\($0.action) \($0.name)" }.joined(separator: "\n"))
     }
 
-    fileprivate func applyChanges(_ changes: [UnitChange], noBlock: Bool) throws(CommandError) {
-        guard try commit("apply the unit files", changes.map(\.write)) else {
+    fileprivate func applyChanges(
+        _ changes: [UnitChange], _ unfinished: [UnitGoal], noBlock: Bool
+    ) throws(CommandError) {
+        if !changes.isEmpty, try !commit("apply the unit files", changes.map(\.write)) {
             throw .failed(
                 "cannot apply the unit files: another client changed the same units. "
                     + "Check 'martlet unit diff' and try again")
         }
         guard !noBlock else { return }
-        try waitForArrival(
-            changes.filter { $0.new?.target == .launched }.map { UnitGoal($0, .started) })
+        let started = changes.filter { $0.new?.target == .launched }.map { UnitGoal($0, .started) }
+        try waitForArrival(started + unfinished)
         try wait(for: changes.filter { $0.new == nil }.map { UnitGoal($0, .destroyed) }) {
             _, _, _ in
         }
