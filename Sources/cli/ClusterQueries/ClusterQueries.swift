@@ -1,7 +1,7 @@
 /// How commands read and change the cluster's records of units, machines and updates.
 ///
 /// - `clusterSnapshot` and `watchUnits` read a `ClusterView`, and `updateCluster` the updates.
-/// - `follow` waits on a `ClusterMirror`, and says when the store is in the way.
+/// - `ClusterMirror.follow` waits for a state, and says when the store is in the way.
 /// - `resolveMachine` and `unitName` turn arguments into names.
 /// - `planned` turns the refusal of a plan into the command's error.
 /// - `commit` changes keys that nobody else has changed, and records who asked for it.

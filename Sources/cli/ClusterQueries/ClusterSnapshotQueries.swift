@@ -69,7 +69,7 @@ extension CommandContext {
             try client(), RecordKind.scheduling, optional: withProgress ? RecordKind.progress : [],
             in: namespace, needsQuorum: true)
         defer { mirror.close() }
-        let held = follow("the units", in: mirror, for: span, remind: remind) {
+        let held = mirror.follow("the units", in: self, for: span, remind: remind) {
             mirror.isLoaded && isOver(mirror.view)
         }
         return (mirror.view, held)

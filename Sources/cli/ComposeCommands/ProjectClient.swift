@@ -68,7 +68,7 @@ struct ProjectClient {
             try session.client(), kinds, optional: [.services] + more, in: try scope(),
             needsQuorum: true)
         defer { mirror.close() }
-        return session.follow("project '\(name)'", in: mirror, for: span, remind: remind) {
+        return mirror.follow("project '\(name)'", in: session, for: span, remind: remind) {
             mirror.staleness == nil && isOver(mirror.view)
         }
     }

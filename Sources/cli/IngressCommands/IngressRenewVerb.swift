@@ -84,7 +84,7 @@ package struct IngressRenewVerb: Verb {
         let mirror = ClusterMirror(try session.client(), [.network, .machines], needsQuorum: true)
         defer { mirror.close() }
         var (new, failure) = (DomainCertificate?.none, String?.none)
-        _ = session.follow("the order", in: mirror, for: IngressLimits.orderTimeout) {
+        _ = mirror.follow("the order", in: session, for: IngressLimits.orderTimeout) {
             guard mirror.isLoaded else { return false }
             let view = mirror.view
             new = view.ingress.certificates[host].flatMap { $0 == old ? nil : $0 }
