@@ -15,7 +15,7 @@ final class World {
     /// From this many machines, rollouts use the default size of waves.
     static let largeCluster = 30
     /// Seconds: for the applications to start, with faults, and after them for the update to end.
-    private static let (startTime, faultTime, calmTime): (UInt64, UInt64, UInt64) = (
+    static let (startTime, faultTime, calmTime): (UInt64, UInt64, UInt64) = (
         40, 400, 20_000
     )
 

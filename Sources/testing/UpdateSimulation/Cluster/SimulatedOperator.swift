@@ -40,10 +40,8 @@ extension World {
                 isRestored =
                     isRestored && cluster.active(kind.other)?.phase == .paused && kind == .config
                 report.halts += rollout.phase == .halted ? 1 : 0
-                // An operator who sees the same halt again and again gives up.
-                control(
-                    rollout.phase == .halted && report.halts > 20
-                        ? .rollBack : .resume(skipping: []), kind)
+                let aborts = rollout.phase == .halted && hasGivenUp
+                control(aborts ? .rollBack : .resume(skipping: []), kind)
             }
         }
         guard isMeddled else { return }
@@ -51,6 +49,16 @@ extension World {
         if let lastBackup, report.restores == 0, happens(perMillion: 5_000) {
             restore(lastBackup)
             (isRestored, hasInterference, lastFault) = (cluster.activeRollout != nil, true, time)
+        }
+    }
+
+    /// An operator who sees the same halt again and again gives up. A drain takes half an hour to
+    /// halt if an earlier cloud-config has broken its unit's only other machine, so time counts there.
+    private var hasGivenUp: Bool {
+        if report.halts > 20 { return true }
+        guard time > Self.calmTime / 2 else { return false }
+        return machines.contains { machine in
+            applications.contains { isBroken($0, by: .config, on: machine) }
         }
     }
 
