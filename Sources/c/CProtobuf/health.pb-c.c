@@ -142,6 +142,51 @@ void   martlet__health__problem_record__free_unpacked
   assert(message->base.descriptor == &martlet__health__problem_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__health__outage_record__init
+                     (Martlet__Health__OutageRecord         *message)
+{
+  static const Martlet__Health__OutageRecord init_value = MARTLET__HEALTH__OUTAGE_RECORD__INIT;
+  *message = init_value;
+}
+size_t martlet__health__outage_record__get_packed_size
+                     (const Martlet__Health__OutageRecord *message)
+{
+  assert(message->base.descriptor == &martlet__health__outage_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__health__outage_record__pack
+                     (const Martlet__Health__OutageRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__health__outage_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__health__outage_record__pack_to_buffer
+                     (const Martlet__Health__OutageRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__health__outage_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Health__OutageRecord *
+       martlet__health__outage_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Health__OutageRecord *)
+     protobuf_c_message_unpack (&martlet__health__outage_record__descriptor,
+                                allocator, len, data);
+}
+void   martlet__health__outage_record__free_unpacked
+                     (Martlet__Health__OutageRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__health__outage_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__health__webhook_status__init
                      (Martlet__Health__WebhookStatus         *message)
 {
@@ -276,7 +321,7 @@ const ProtobufCMessageDescriptor martlet__health__ban_record__descriptor =
   (ProtobufCMessageInit) martlet__health__ban_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__health__problem_record__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__health__problem_record__field_descriptors[11] =
 {
   {
     "kind",
@@ -386,8 +431,34 @@ static const ProtobufCFieldDescriptor martlet__health__problem_record__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "announced_causes",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_UINT64,
+    offsetof(Martlet__Health__ProblemRecord, n_announced_causes),
+    offsetof(Martlet__Health__ProblemRecord, announced_causes),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "absent_since",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Health__ProblemRecord, absent_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__health__problem_record__field_indices_by_name[] = {
+  10,   /* field[10] = absent_since */
+  9,   /* field[9] = announced_causes */
   8,   /* field[8] = announced_to */
   4,   /* field[4] = cause */
   5,   /* field[5] = command */
@@ -401,7 +472,7 @@ static const unsigned martlet__health__problem_record__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__health__problem_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__health__problem_record__descriptor =
 {
@@ -411,11 +482,62 @@ const ProtobufCMessageDescriptor martlet__health__problem_record__descriptor =
   "Martlet__Health__ProblemRecord",
   "martlet.health",
   sizeof(Martlet__Health__ProblemRecord),
-  9,
+  11,
   martlet__health__problem_record__field_descriptors,
   martlet__health__problem_record__field_indices_by_name,
   1,  martlet__health__problem_record__number_ranges,
   (ProtobufCMessageInit) martlet__health__problem_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__health__outage_record__field_descriptors[2] =
+{
+  {
+    "beginnings",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_UINT64,
+    offsetof(Martlet__Health__OutageRecord, n_beginnings),
+    offsetof(Martlet__Health__OutageRecord, beginnings),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_offline",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Health__OutageRecord, is_offline),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__health__outage_record__field_indices_by_name[] = {
+  0,   /* field[0] = beginnings */
+  1,   /* field[1] = is_offline */
+};
+static const ProtobufCIntRange martlet__health__outage_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__health__outage_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.health.OutageRecord",
+  "OutageRecord",
+  "Martlet__Health__OutageRecord",
+  "martlet.health",
+  sizeof(Martlet__Health__OutageRecord),
+  2,
+  martlet__health__outage_record__field_descriptors,
+  martlet__health__outage_record__field_indices_by_name,
+  1,  martlet__health__outage_record__number_ranges,
+  (ProtobufCMessageInit) martlet__health__outage_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__health__webhook_status__field_descriptors[3] =

@@ -540,7 +540,7 @@ const ProtobufCMessageDescriptor martlet__network__service_record__descriptor =
   (ProtobufCMessageInit) martlet__network__service_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__network__open_port__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__network__open_port__field_descriptors[4] =
 {
   {
     "ports",
@@ -578,8 +578,21 @@ static const ProtobufCFieldDescriptor martlet__network__open_port__field_descrip
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "automatic",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__OpenPort, automatic),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__network__open_port__field_indices_by_name[] = {
+  3,   /* field[3] = automatic */
   0,   /* field[0] = ports */
   2,   /* field[2] = reason */
   1,   /* field[1] = sources */
@@ -587,7 +600,7 @@ static const unsigned martlet__network__open_port__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__network__open_port__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__network__open_port__descriptor =
 {
@@ -597,7 +610,7 @@ const ProtobufCMessageDescriptor martlet__network__open_port__descriptor =
   "Martlet__Network__OpenPort",
   "martlet.network",
   sizeof(Martlet__Network__OpenPort),
-  3,
+  4,
   martlet__network__open_port__field_descriptors,
   martlet__network__open_port__field_indices_by_name,
   1,  martlet__network__open_port__number_ranges,

@@ -283,7 +283,7 @@ const ProtobufCMessageDescriptor martlet__project__service_dependency__descripto
   (ProtobufCMessageInit) martlet__project__service_dependency__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[8] =
+static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[11] =
 {
   {
     "name",
@@ -381,10 +381,49 @@ static const ProtobufCFieldDescriptor martlet__project__project_service__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "earlier_run",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectService, earlier_run),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "changed_in",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectService, changed_in),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "changed_at",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectService, changed_at),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_service__field_indices_by_name[] = {
   3,   /* field[3] = change */
+  10,   /* field[10] = changed_at */
+  9,   /* field[9] = changed_in */
   2,   /* field[2] = dependencies */
+  8,   /* field[8] = earlier_run */
   7,   /* field[7] = earlier_update */
   0,   /* field[0] = name */
   5,   /* field[5] = replaces */
@@ -395,7 +434,7 @@ static const unsigned martlet__project__project_service__field_indices_by_name[]
 static const ProtobufCIntRange martlet__project__project_service__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
 {
@@ -405,14 +444,14 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   "Martlet__Project__ProjectService",
   "martlet.project",
   sizeof(Martlet__Project__ProjectService),
-  8,
+  11,
   martlet__project__project_service__field_descriptors,
   martlet__project__project_service__field_indices_by_name,
   1,  martlet__project__project_service__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[13] =
 {
   {
     "version",
@@ -558,9 +597,22 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "completed",
+    13,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__ProjectRecord, n_completed),
+    offsetof(Martlet__Project__ProjectRecord, completed),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
   4,   /* field[4] = cause */
+  12,   /* field[12] = completed */
   6,   /* field[6] = failed_machine */
   5,   /* field[5] = failed_unit */
   10,   /* field[10] = id */
@@ -576,7 +628,7 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__project__project_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -586,7 +638,7 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  12,
+  13,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
   1,  martlet__project__project_record__number_ranges,

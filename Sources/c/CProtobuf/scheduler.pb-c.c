@@ -862,7 +862,7 @@ void   martlet__scheduler__verdict__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__verdict__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__scheduler__unit_wish__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduler__unit_wish__field_descriptors[7] =
 {
   {
     "text",
@@ -936,10 +936,23 @@ static const ProtobufCFieldDescriptor martlet__scheduler__unit_wish__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "earlier_run",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitWish, earlier_run),
+    &martlet__scheduler__job_record__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__unit_wish__field_indices_by_name[] = {
   4,   /* field[4] = approved */
   2,   /* field[2] = count */
+  6,   /* field[6] = earlier_run */
   5,   /* field[5] = paused */
   3,   /* field[3] = restarts */
   1,   /* field[1] = target */
@@ -948,7 +961,7 @@ static const unsigned martlet__scheduler__unit_wish__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__scheduler__unit_wish__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__unit_wish__descriptor =
 {
@@ -958,7 +971,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__unit_wish__descriptor =
   "Martlet__Scheduler__UnitWish",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__UnitWish),
-  6,
+  7,
   martlet__scheduler__unit_wish__field_descriptors,
   martlet__scheduler__unit_wish__field_indices_by_name,
   1,  martlet__scheduler__unit_wish__number_ranges,
@@ -1055,7 +1068,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__rollout_record__descriptor 
   (ProtobufCMessageInit) martlet__scheduler__rollout_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_descriptors[8] =
 {
   {
     "run",
@@ -1141,12 +1154,25 @@ static const ProtobufCFieldDescriptor martlet__scheduler__job_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "is_service",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__JobRecord, is_service),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__job_record__field_indices_by_name[] = {
   6,   /* field[6] = attempts */
   3,   /* field[3] = beyond */
   5,   /* field[5] = ended */
   4,   /* field[4] = failed */
+  7,   /* field[7] = is_service */
   0,   /* field[0] = run */
   2,   /* field[2] = through */
   1,   /* field[1] = version */
@@ -1154,7 +1180,7 @@ static const unsigned martlet__scheduler__job_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__scheduler__job_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__job_record__descriptor =
 {
@@ -1164,14 +1190,14 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_record__descriptor =
   "Martlet__Scheduler__JobRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__JobRecord),
-  7,
+  8,
   martlet__scheduler__job_record__field_descriptors,
   martlet__scheduler__job_record__field_indices_by_name,
   1,  martlet__scheduler__job_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__job_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__job_attempt__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__scheduler__job_attempt__field_descriptors[4] =
 {
   {
     "instance",
@@ -1209,8 +1235,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__job_attempt__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "exit_code",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__JobAttempt, exit_code),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__job_attempt__field_indices_by_name[] = {
+  3,   /* field[3] = exit_code */
   0,   /* field[0] = instance */
   1,   /* field[1] = machine */
   2,   /* field[2] = reason */
@@ -1218,7 +1257,7 @@ static const unsigned martlet__scheduler__job_attempt__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__job_attempt__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
 {
@@ -1228,14 +1267,14 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
   "Martlet__Scheduler__JobAttempt",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__JobAttempt),
-  3,
+  4,
   martlet__scheduler__job_attempt__field_descriptors,
   martlet__scheduler__job_attempt__field_indices_by_name,
   1,  martlet__scheduler__job_attempt__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__job_attempt__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[8] =
 {
   {
     "asked",
@@ -1321,9 +1360,22 @@ static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "called_off",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, called_off),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[] = {
   0,   /* field[0] = asked */
+  7,   /* field[7] = called_off */
   4,   /* field[4] = drain_seconds */
   3,   /* field[3] = exclusive */
   1,   /* field[1] = granted */
@@ -1334,7 +1386,7 @@ static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[]
 static const ProtobufCIntRange martlet__scheduler__reboot_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
 {
@@ -1344,7 +1396,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
   "Martlet__Scheduler__RebootRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__RebootRecord),
-  7,
+  8,
   martlet__scheduler__reboot_record__field_descriptors,
   martlet__scheduler__reboot_record__field_indices_by_name,
   1,  martlet__scheduler__reboot_record__number_ranges,
@@ -2369,7 +2421,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_mark__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[7] =
 {
   {
     "text",
@@ -2431,8 +2483,34 @@ static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "ended",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Assignment, ended),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "exit_code",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Assignment, exit_code),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = {
+  5,   /* field[5] = ended */
+  6,   /* field[6] = exit_code */
   4,   /* field[4] = machine_id */
   2,   /* field[2] = restarts */
   3,   /* field[3] = started */
@@ -2442,7 +2520,7 @@ static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__scheduler__assignment__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
 {
@@ -2452,14 +2530,14 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   "Martlet__Scheduler__Assignment",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Assignment),
-  5,
+  7,
   martlet__scheduler__assignment__field_descriptors,
   martlet__scheduler__assignment__field_indices_by_name,
   1,  martlet__scheduler__assignment__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[14] =
+static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[15] =
 {
   {
     "active",
@@ -2629,12 +2707,25 @@ static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "exit_code",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitReport, exit_code),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] = {
   0,   /* field[0] = active */
   10,   /* field[10] = automatic_restarts */
   12,   /* field[12] = crash_loop_since */
   8,   /* field[8] = ended */
+  14,   /* field[14] = exit_code */
   9,   /* field[9] = failure */
   2,   /* field[2] = hash */
   7,   /* field[7] = health */
@@ -2649,7 +2740,7 @@ static const unsigned martlet__scheduler__unit_report__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__unit_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 14 }
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
 {
@@ -2659,7 +2750,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor =
   "Martlet__Scheduler__UnitReport",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__UnitReport),
-  14,
+  15,
   martlet__scheduler__unit_report__field_descriptors,
   martlet__scheduler__unit_report__field_indices_by_name,
   1,  martlet__scheduler__unit_report__number_ranges,

@@ -772,6 +772,51 @@ void   martlet__update__update_failure__free_unpacked
   assert(message->base.descriptor == &martlet__update__update_failure__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__update__update_offer__init
+                     (Martlet__Update__UpdateOffer         *message)
+{
+  static const Martlet__Update__UpdateOffer init_value = MARTLET__UPDATE__UPDATE_OFFER__INIT;
+  *message = init_value;
+}
+size_t martlet__update__update_offer__get_packed_size
+                     (const Martlet__Update__UpdateOffer *message)
+{
+  assert(message->base.descriptor == &martlet__update__update_offer__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__update_offer__pack
+                     (const Martlet__Update__UpdateOffer *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__update_offer__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__update_offer__pack_to_buffer
+                     (const Martlet__Update__UpdateOffer *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__update_offer__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__UpdateOffer *
+       martlet__update__update_offer__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__UpdateOffer *)
+     protobuf_c_message_unpack (&martlet__update__update_offer__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__update_offer__free_unpacked
+                     (Martlet__Update__UpdateOffer *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__update_offer__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__update__update_record__init
                      (Martlet__Update__UpdateRecord         *message)
 {
@@ -1040,6 +1085,51 @@ void   martlet__update__rollout_log__free_unpacked
   if(!message)
     return;
   assert(message->base.descriptor == &martlet__update__rollout_log__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__automatic_rollout__init
+                     (Martlet__Update__AutomaticRollout         *message)
+{
+  static const Martlet__Update__AutomaticRollout init_value = MARTLET__UPDATE__AUTOMATIC_ROLLOUT__INIT;
+  *message = init_value;
+}
+size_t martlet__update__automatic_rollout__get_packed_size
+                     (const Martlet__Update__AutomaticRollout *message)
+{
+  assert(message->base.descriptor == &martlet__update__automatic_rollout__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__automatic_rollout__pack
+                     (const Martlet__Update__AutomaticRollout *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__automatic_rollout__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__automatic_rollout__pack_to_buffer
+                     (const Martlet__Update__AutomaticRollout *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__automatic_rollout__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__AutomaticRollout *
+       martlet__update__automatic_rollout__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__AutomaticRollout *)
+     protobuf_c_message_unpack (&martlet__update__automatic_rollout__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__automatic_rollout__free_unpacked
+                     (Martlet__Update__AutomaticRollout *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__automatic_rollout__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
 void   martlet__update__release_rollout__init
@@ -1343,7 +1433,7 @@ const ProtobufCMessageDescriptor martlet__update__update_status_request__descrip
   (ProtobufCMessageInit) martlet__update__update_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[13] =
 {
   {
     "machine",
@@ -1489,6 +1579,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_status_response__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "reboot_called_off",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateStatusResponse, reboot_called_off),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_status_response__field_indices_by_name[] = {
   3,   /* field[3] = activity */
@@ -1500,6 +1602,7 @@ static const unsigned martlet__update__update_status_response__field_indices_by_
   9,   /* field[9] = history */
   11,   /* field[11] = last_check */
   0,   /* field[0] = machine */
+  12,   /* field[12] = reboot_called_off */
   8,   /* field[8] = record */
   2,   /* field[2] = slots */
   10,   /* field[10] = source */
@@ -1507,7 +1610,7 @@ static const unsigned martlet__update__update_status_response__field_indices_by_
 static const ProtobufCIntRange martlet__update__update_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_status_response__descriptor =
 {
@@ -1517,7 +1620,7 @@ const ProtobufCMessageDescriptor martlet__update__update_status_response__descri
   "Martlet__Update__UpdateStatusResponse",
   "martlet.update",
   sizeof(Martlet__Update__UpdateStatusResponse),
-  12,
+  13,
   martlet__update__update_status_response__field_descriptors,
   martlet__update__update_status_response__field_indices_by_name,
   1,  martlet__update__update_status_response__number_ranges,
@@ -2250,7 +2353,58 @@ const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor =
   (ProtobufCMessageInit) martlet__update__update_failure__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[16] =
+static const ProtobufCFieldDescriptor martlet__update__update_offer__field_descriptors[2] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateOffer, version),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateOffer, content),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__update_offer__field_indices_by_name[] = {
+  1,   /* field[1] = content */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__update__update_offer__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__update__update_offer__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.UpdateOffer",
+  "UpdateOffer",
+  "Martlet__Update__UpdateOffer",
+  "martlet.update",
+  sizeof(Martlet__Update__UpdateOffer),
+  2,
+  martlet__update__update_offer__field_descriptors,
+  martlet__update__update_offer__field_indices_by_name,
+  1,  martlet__update__update_offer__number_ranges,
+  (ProtobufCMessageInit) martlet__update__update_offer__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[20] =
 {
   {
     "version",
@@ -2444,21 +2598,73 @@ static const ProtobufCFieldDescriptor martlet__update__update_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "follows_source",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, follows_source),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "offer",
+    18,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, offer),
+    &martlet__update__update_offer__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "drain_seconds",
+    19,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, drain_seconds),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "updated",
+    20,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, updated),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_record__field_indices_by_name[] = {
   4,   /* field[4] = address */
   9,   /* field[9] = alarms */
   5,   /* field[5] = bundles */
   1,   /* field[1] = confirmed */
+  18,   /* field[18] = drain_seconds */
   8,   /* field[8] = failure */
   3,   /* field[3] = floor */
+  16,   /* field[16] = follows_source */
   12,   /* field[12] = follows_stages */
   7,   /* field[7] = hold */
   10,   /* field[10] = keys */
+  17,   /* field[17] = offer */
   13,   /* field[13] = outside_window */
   6,   /* field[6] = progress */
   15,   /* field[15] = releases */
   2,   /* field[2] = staged */
+  19,   /* field[19] = updated */
   0,   /* field[0] = version */
   11,   /* field[11] = windows */
   14,   /* field[14] = withdrawn */
@@ -2466,7 +2672,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 16 }
+  { 0, 20 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
 {
@@ -2476,7 +2682,7 @@ const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
   "Martlet__Update__UpdateRecord",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRecord),
-  16,
+  20,
   martlet__update__update_record__field_descriptors,
   martlet__update__update_record__field_indices_by_name,
   1,  martlet__update__update_record__number_ranges,
@@ -2894,7 +3100,71 @@ const ProtobufCMessageDescriptor martlet__update__rollout_log__descriptor =
   (ProtobufCMessageInit) martlet__update__rollout_log__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_descriptors[32] =
+static const ProtobufCFieldDescriptor martlet__update__automatic_rollout__field_descriptors[3] =
+{
+  {
+    "has_begun",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__AutomaticRollout, has_begun),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "blocked_since",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__AutomaticRollout, blocked_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "excluded",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__AutomaticRollout, n_excluded),
+    offsetof(Martlet__Update__AutomaticRollout, excluded),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__automatic_rollout__field_indices_by_name[] = {
+  1,   /* field[1] = blocked_since */
+  2,   /* field[2] = excluded */
+  0,   /* field[0] = has_begun */
+};
+static const ProtobufCIntRange martlet__update__automatic_rollout__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__update__automatic_rollout__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.AutomaticRollout",
+  "AutomaticRollout",
+  "Martlet__Update__AutomaticRollout",
+  "martlet.update",
+  sizeof(Martlet__Update__AutomaticRollout),
+  3,
+  martlet__update__automatic_rollout__field_descriptors,
+  martlet__update__automatic_rollout__field_indices_by_name,
+  1,  martlet__update__automatic_rollout__number_ranges,
+  (ProtobufCMessageInit) martlet__update__automatic_rollout__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_descriptors[34] =
 {
   {
     "attempt",
@@ -3280,10 +3550,35 @@ static const ProtobufCFieldDescriptor martlet__update__release_rollout__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "automatic",
+    33,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ReleaseRollout, automatic),
+    &martlet__update__automatic_rollout__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rejected",
+    34,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__ReleaseRollout, n_rejected),
+    offsetof(Martlet__Update__ReleaseRollout, rejected),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__release_rollout__field_indices_by_name[] = {
   9,   /* field[9] = allow_downgrade */
   0,   /* field[0] = attempt */
+  32,   /* field[32] = automatic */
   7,   /* field[7] = cause */
   19,   /* field[19] = cluster_id */
   14,   /* field[14] = config */
@@ -3303,6 +3598,7 @@ static const unsigned martlet__update__release_rollout__field_indices_by_name[] 
   16,   /* field[16] = parallel */
   4,   /* field[4] = phase */
   12,   /* field[12] = reboot_seconds */
+  33,   /* field[33] = rejected */
   29,   /* field[29] = restarts */
   5,   /* field[5] = rolling_back */
   13,   /* field[13] = since */
@@ -3318,7 +3614,7 @@ static const unsigned martlet__update__release_rollout__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__update__release_rollout__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 32 }
+  { 0, 34 }
 };
 const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor =
 {
@@ -3328,7 +3624,7 @@ const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor =
   "Martlet__Update__ReleaseRollout",
   "martlet.update",
   sizeof(Martlet__Update__ReleaseRollout),
-  32,
+  34,
   martlet__update__release_rollout__field_descriptors,
   martlet__update__release_rollout__field_indices_by_name,
   1,  martlet__update__release_rollout__number_ranges,
@@ -3386,7 +3682,7 @@ const ProtobufCMessageDescriptor martlet__update__update_event__descriptor =
   (ProtobufCMessageInit) martlet__update__update_event__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__pending_update__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__update__pending_update__field_descriptors[7] =
 {
   {
     "version",
@@ -3460,9 +3756,22 @@ static const ProtobufCFieldDescriptor martlet__update__pending_update__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "booted",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__PendingUpdate, booted),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__pending_update__field_indices_by_name[] = {
   3,   /* field[3] = attempt */
+  6,   /* field[6] = booted */
   1,   /* field[1] = content */
   4,   /* field[4] = expires */
   5,   /* field[5] = missed_boots */
@@ -3472,7 +3781,7 @@ static const unsigned martlet__update__pending_update__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__update__pending_update__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
 {
@@ -3482,14 +3791,14 @@ const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
   "Martlet__Update__PendingUpdate",
   "martlet.update",
   sizeof(Martlet__Update__PendingUpdate),
-  6,
+  7,
   martlet__update__pending_update__field_descriptors,
   martlet__update__pending_update__field_indices_by_name,
   1,  martlet__update__pending_update__number_ranges,
   (ProtobufCMessageInit) martlet__update__pending_update__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[13] =
 {
   {
     "pending",
@@ -3635,6 +3944,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_journal__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "offer",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, offer),
+    &martlet__update__update_offer__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_journal__field_indices_by_name[] = {
   5,   /* field[5] = baseline */
@@ -3644,6 +3965,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
   11,   /* field[11] = follows_rollback */
   7,   /* field[7] = history */
   3,   /* field[3] = hold */
+  12,   /* field[12] = offer */
   0,   /* field[0] = pending */
   4,   /* field[4] = reboot_request */
   9,   /* field[9] = rebooted_from */
@@ -3653,7 +3975,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__update__update_journal__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
 {
@@ -3663,7 +3985,7 @@ const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
   "Martlet__Update__UpdateJournal",
   "martlet.update",
   sizeof(Martlet__Update__UpdateJournal),
-  12,
+  13,
   martlet__update__update_journal__field_descriptors,
   martlet__update__update_journal__field_indices_by_name,
   1,  martlet__update__update_journal__number_ranges,

@@ -142,6 +142,51 @@ void   martlet__volume__volume_progress__free_unpacked
   assert(message->base.descriptor == &martlet__volume__volume_progress__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__volume__planned_switch__init
+                     (Martlet__Volume__PlannedSwitch         *message)
+{
+  static const Martlet__Volume__PlannedSwitch init_value = MARTLET__VOLUME__PLANNED_SWITCH__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__planned_switch__get_packed_size
+                     (const Martlet__Volume__PlannedSwitch *message)
+{
+  assert(message->base.descriptor == &martlet__volume__planned_switch__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__planned_switch__pack
+                     (const Martlet__Volume__PlannedSwitch *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__planned_switch__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__planned_switch__pack_to_buffer
+                     (const Martlet__Volume__PlannedSwitch *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__planned_switch__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__PlannedSwitch *
+       martlet__volume__planned_switch__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__PlannedSwitch *)
+     protobuf_c_message_unpack (&martlet__volume__planned_switch__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__planned_switch__free_unpacked
+                     (Martlet__Volume__PlannedSwitch *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__planned_switch__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__volume__volume_operation__init
                      (Martlet__Volume__VolumeOperation         *message)
 {
@@ -707,7 +752,97 @@ const ProtobufCMessageDescriptor martlet__volume__volume_progress__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_progress__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_operation__field_descriptors[20] =
+static const ProtobufCFieldDescriptor martlet__volume__planned_switch__field_descriptors[5] =
+{
+  {
+    "asked",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__PlannedSwitch, asked),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "wave",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__PlannedSwitch, wave),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "goes_back",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__PlannedSwitch, goes_back),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unit",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__PlannedSwitch, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "fault",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__PlannedSwitch, fault),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__planned_switch__field_indices_by_name[] = {
+  0,   /* field[0] = asked */
+  4,   /* field[4] = fault */
+  2,   /* field[2] = goes_back */
+  3,   /* field[3] = unit */
+  1,   /* field[1] = wave */
+};
+static const ProtobufCIntRange martlet__volume__planned_switch__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__volume__planned_switch__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.PlannedSwitch",
+  "PlannedSwitch",
+  "Martlet__Volume__PlannedSwitch",
+  "martlet.volume",
+  sizeof(Martlet__Volume__PlannedSwitch),
+  5,
+  martlet__volume__planned_switch__field_descriptors,
+  martlet__volume__planned_switch__field_indices_by_name,
+  1,  martlet__volume__planned_switch__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__planned_switch__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__volume__volume_operation__field_descriptors[21] =
 {
   {
     "id",
@@ -949,6 +1084,18 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_operation__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "planned_switch",
+    21,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeOperation, planned_switch),
+    &martlet__volume__planned_switch__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_operation__field_indices_by_name[] = {
   17,   /* field[17] = automatic */
@@ -961,6 +1108,7 @@ static const unsigned martlet__volume__volume_operation__field_indices_by_name[]
   1,   /* field[1] = kind */
   16,   /* field[16] = needs_lost_source */
   2,   /* field[2] = phase */
+  20,   /* field[20] = planned_switch */
   13,   /* field[13] = progress */
   11,   /* field[11] = rate */
   9,   /* field[9] = reason */
@@ -975,7 +1123,7 @@ static const unsigned martlet__volume__volume_operation__field_indices_by_name[]
 static const ProtobufCIntRange martlet__volume__volume_operation__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 20 }
+  { 0, 21 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_operation__descriptor =
 {
@@ -985,7 +1133,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_operation__descriptor =
   "Martlet__Volume__VolumeOperation",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeOperation),
-  20,
+  21,
   martlet__volume__volume_operation__field_descriptors,
   martlet__volume__volume_operation__field_indices_by_name,
   1,  martlet__volume__volume_operation__number_ranges,

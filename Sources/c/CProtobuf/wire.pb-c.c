@@ -444,7 +444,7 @@ const ProtobufCMessageDescriptor martlet__wire__goaway__descriptor =
   (ProtobufCMessageInit) martlet__wire__goaway__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__wire__error__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__wire__error__field_descriptors[7] =
 {
   {
     "code",
@@ -518,6 +518,18 @@ static const ProtobufCFieldDescriptor martlet__wire__error__field_descriptors[6]
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "size_limit",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Wire__Error, size_limit),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__wire__error__field_indices_by_name[] = {
   0,   /* field[0] = code */
@@ -526,11 +538,12 @@ static const unsigned martlet__wire__error__field_indices_by_name[] = {
   1,   /* field[1] = message */
   4,   /* field[4] = retry_after_ms */
   5,   /* field[5] = revision */
+  6,   /* field[6] = size_limit */
 };
 static const ProtobufCIntRange martlet__wire__error__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__wire__error__descriptor =
 {
@@ -540,7 +553,7 @@ const ProtobufCMessageDescriptor martlet__wire__error__descriptor =
   "Martlet__Wire__Error",
   "martlet.wire",
   sizeof(Martlet__Wire__Error),
-  6,
+  7,
   martlet__wire__error__field_descriptors,
   martlet__wire__error__field_indices_by_name,
   1,  martlet__wire__error__number_ranges,

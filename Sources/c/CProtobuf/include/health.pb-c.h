@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Health__NameConflict Martlet__Health__NameConflict;
 typedef struct Martlet__Health__BanRecord Martlet__Health__BanRecord;
 typedef struct Martlet__Health__ProblemRecord Martlet__Health__ProblemRecord;
+typedef struct Martlet__Health__OutageRecord Martlet__Health__OutageRecord;
 typedef struct Martlet__Health__WebhookStatus Martlet__Health__WebhookStatus;
 
 
@@ -84,14 +85,44 @@ struct  Martlet__Health__ProblemRecord
    * The hash of the URL that has been told of its beginning; 0 if none has.
    */
   uint64_t announced_to;
+  /*
+   * The hashes of the last causes that the webhook has been told of.
+   */
+  size_t n_announced_causes;
+  uint64_t *announced_causes;
+  /*
+   * Since when it has been absent, if it is kept open because it keeps returning; otherwise 0.
+   */
+  uint64_t absent_since;
 };
 #define MARTLET__HEALTH__PROBLEM_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__health__problem_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0,NULL, 0 }
 
 
 /*
- * The result of the last request to the webhook.
+ * The recent times that a machine went offline without a drain or a coordinated reboot.
+ */
+struct  Martlet__Health__OutageRecord
+{
+  ProtobufCMessage base;
+  /*
+   * The oldest comes first.
+   */
+  size_t n_beginnings;
+  uint64_t *beginnings;
+  /*
+   * The last outage has not ended.
+   */
+  protobuf_c_boolean is_offline;
+};
+#define MARTLET__HEALTH__OUTAGE_RECORD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__health__outage_record__descriptor) \
+    , 0,NULL, 0 }
+
+
+/*
+ * The result of the last request to the webhook, or to the heartbeat's URL.
  */
 struct  Martlet__Health__WebhookStatus
 {
@@ -171,6 +202,25 @@ Martlet__Health__ProblemRecord *
 void   martlet__health__problem_record__free_unpacked
                      (Martlet__Health__ProblemRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Health__OutageRecord methods */
+void   martlet__health__outage_record__init
+                     (Martlet__Health__OutageRecord         *message);
+size_t martlet__health__outage_record__get_packed_size
+                     (const Martlet__Health__OutageRecord   *message);
+size_t martlet__health__outage_record__pack
+                     (const Martlet__Health__OutageRecord   *message,
+                      uint8_t             *out);
+size_t martlet__health__outage_record__pack_to_buffer
+                     (const Martlet__Health__OutageRecord   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Health__OutageRecord *
+       martlet__health__outage_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__health__outage_record__free_unpacked
+                     (Martlet__Health__OutageRecord *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Health__WebhookStatus methods */
 void   martlet__health__webhook_status__init
                      (Martlet__Health__WebhookStatus         *message);
@@ -201,6 +251,9 @@ typedef void (*Martlet__Health__BanRecord_Closure)
 typedef void (*Martlet__Health__ProblemRecord_Closure)
                  (const Martlet__Health__ProblemRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Health__OutageRecord_Closure)
+                 (const Martlet__Health__OutageRecord *message,
+                  void *closure_data);
 typedef void (*Martlet__Health__WebhookStatus_Closure)
                  (const Martlet__Health__WebhookStatus *message,
                   void *closure_data);
@@ -213,6 +266,7 @@ typedef void (*Martlet__Health__WebhookStatus_Closure)
 extern const ProtobufCMessageDescriptor martlet__health__name_conflict__descriptor;
 extern const ProtobufCMessageDescriptor martlet__health__ban_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__health__problem_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__health__outage_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__health__webhook_status__descriptor;
 
 PROTOBUF_C__END_DECLS

@@ -120,10 +120,14 @@ struct  Martlet__Network__OpenPort
    * Human-readable.
    */
   char *reason;
+  /*
+   * Martlet has opened it for itself or for a unit, and the cloud-config does not name it.
+   */
+  protobuf_c_boolean automatic;
 };
 #define MARTLET__NETWORK__OPEN_PORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__network__open_port__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Network__NetworkStatus

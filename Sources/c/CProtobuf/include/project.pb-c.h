@@ -121,10 +121,20 @@ struct  Martlet__Project__ProjectService
    * RolloutRecord.since of the unit's earlier rolling update, which says nothing about this one.
    */
   uint64_t earlier_update;
+  /*
+   * The JobRecord (scheduler.proto) of the unit that the deployment has replaced, for a rollback.
+   */
+  ProtobufCBinaryData earlier_run;
+  /*
+   * The deployment that last changed its unit file, and when that ended, in nanoseconds since 1970.
+   * Both are 0 if that is unknown, and after a rollback.
+   */
+  uint64_t changed_in;
+  uint64_t changed_at;
 };
 #define MARTLET__PROJECT__PROJECT_SERVICE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_service__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0, {0,NULL}, 0, 0 }
 
 
 struct  Martlet__Project__ProjectRecord
@@ -170,10 +180,15 @@ struct  Martlet__Project__ProjectRecord
    */
   size_t n_volumes;
   char **volumes;
+  /*
+   * The services that had run to their end when the deployment was rolled back.
+   */
+  size_t n_completed;
+  char **completed;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL }
 
 
 /*

@@ -134,10 +134,15 @@ struct  Martlet__Scheduler__UnitWish
    */
   uint64_t approved;
   uint64_t paused;
+  /*
+   * A rollback returns to a file that has run before. The leader takes this record for that run,
+   * if its version fits, and so starts nothing that has ended.
+   */
+  Martlet__Scheduler__JobRecord *earlier_run;
 };
 #define MARTLET__SCHEDULER__UNIT_WISH__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__unit_wish__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__UNIT_TARGET__INACTIVE, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__UNIT_TARGET__INACTIVE, 0, 0, 0, 0, NULL }
 
 
 struct  Martlet__Scheduler__RolloutRecord
@@ -167,7 +172,7 @@ struct  Martlet__Scheduler__RolloutRecord
 
 
 /*
- * The current or most recent run of a job.
+ * The current or most recent run of a job, or the instances of a service that have ended.
  */
 struct  Martlet__Scheduler__JobRecord
 {
@@ -201,10 +206,14 @@ struct  Martlet__Scheduler__JobRecord
    */
   size_t n_attempts;
   Martlet__Scheduler__JobAttempt **attempts;
+  /*
+   * The unit is no job, but a service with Ends=.
+   */
+  protobuf_c_boolean is_service;
 };
 #define MARTLET__SCHEDULER__JOB_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__job_record__descriptor) \
-    , 0, 0, 0, 0,NULL, 0,NULL, 0, 0,NULL }
+    , 0, 0, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0 }
 
 
 /*
@@ -222,10 +231,14 @@ struct  Martlet__Scheduler__JobAttempt
    * Why it failed; human-readable, and truncated if long. Empty if it succeeded.
    */
   char *reason;
+  /*
+   * As in UnitReport.
+   */
+  int32_t exit_code;
 };
 #define MARTLET__SCHEDULER__JOB_ATTEMPT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__job_attempt__descriptor) \
-    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
 
 
 /*
@@ -264,10 +277,15 @@ struct  Martlet__Scheduler__RebootRecord
    * The machine is not drained. The rollout of a cloud-config writes and deletes such a record.
    */
   protobuf_c_boolean keeps_units;
+  /*
+   * Why the leader has called the reboot off; human-readable. Such a request holds no lock and is
+   * never granted, and its machine deletes it.
+   */
+  char *called_off;
 };
 #define MARTLET__SCHEDULER__REBOOT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__reboot_record__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0 }
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string }
 
 
 struct  Martlet__Scheduler__MachineLabel
@@ -570,10 +588,16 @@ struct  Martlet__Scheduler__Assignment
    * does not start the unit.
    */
   char *machine_id;
+  /*
+   * The unit has ended with this code, and a reboot does not start it. Used only in a machine's
+   * local state.
+   */
+  protobuf_c_boolean ended;
+  int32_t exit_code;
 };
 #define MARTLET__SCHEDULER__ASSIGNMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__assignment__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 struct  Martlet__Scheduler__UnitReport
@@ -630,10 +654,15 @@ struct  Martlet__Scheduler__UnitReport
    * The image that its start waits for, while the download advances.
    */
   char *pulling;
+  /*
+   * While it is exited or failed: the exit code of its process, as a shell gives it. It is 0 if
+   * that is unknown.
+   */
+  int32_t exit_code;
 };
 #define MARTLET__SCHEDULER__UNIT_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__unit_report__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, 0, MARTLET__SCHEDULER__UNIT_HEALTH__UNCHECKED, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Scheduler__Verdict

@@ -32,12 +32,14 @@ typedef struct Martlet__Update__ClusterVersionRange Martlet__Update__ClusterVers
 typedef struct Martlet__Update__KnownRelease Martlet__Update__KnownRelease;
 typedef struct Martlet__Update__CachedBundle Martlet__Update__CachedBundle;
 typedef struct Martlet__Update__UpdateFailure Martlet__Update__UpdateFailure;
+typedef struct Martlet__Update__UpdateOffer Martlet__Update__UpdateOffer;
 typedef struct Martlet__Update__UpdateRecord Martlet__Update__UpdateRecord;
 typedef struct Martlet__Update__RolloutMachine Martlet__Update__RolloutMachine;
 typedef struct Martlet__Update__RolloutTrial Martlet__Update__RolloutTrial;
 typedef struct Martlet__Update__RolloutSuspect Martlet__Update__RolloutSuspect;
 typedef struct Martlet__Update__ConfigChange Martlet__Update__ConfigChange;
 typedef struct Martlet__Update__RolloutLog Martlet__Update__RolloutLog;
+typedef struct Martlet__Update__AutomaticRollout Martlet__Update__AutomaticRollout;
 typedef struct Martlet__Update__ReleaseRollout Martlet__Update__ReleaseRollout;
 typedef struct Martlet__Update__UpdateEvent Martlet__Update__UpdateEvent;
 typedef struct Martlet__Update__PendingUpdate Martlet__Update__PendingUpdate;
@@ -212,10 +214,14 @@ struct  Martlet__Update__UpdateStatusResponse
    */
   char *source;
   char *last_check;
+  /*
+   * Why the coordinated reboot that an operator last asked for was called off; human-readable.
+   */
+  char *reboot_called_off;
 };
 #define MARTLET__UPDATE__UPDATE_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -449,6 +455,23 @@ struct  Martlet__Update__UpdateFailure
     , (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
+/*
+ * A release that a machine has downloaded from its source, and takes in an automatic rollout.
+ */
+struct  Martlet__Update__UpdateOffer
+{
+  ProtobufCMessage base;
+  char *version;
+  /*
+   * As in CachedBundle.
+   */
+  char *content;
+};
+#define MARTLET__UPDATE__UPDATE_OFFER__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_offer__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
 struct  Martlet__Update__UpdateRecord
 {
   ProtobufCMessage base;
@@ -500,7 +523,8 @@ struct  Martlet__Update__UpdateRecord
    */
   protobuf_c_boolean follows_stages;
   /*
-   * It has maintenance windows, and none is open. Set only while a rollout honours them.
+   * It has maintenance windows, and none is open. Set only with an `offer`, or while a rollout
+   * honours them.
    */
   protobuf_c_boolean outside_window;
   /*
@@ -509,10 +533,24 @@ struct  Martlet__Update__UpdateRecord
   uint64_t withdrawn;
   size_t n_releases;
   Martlet__Update__KnownRelease **releases;
+  /*
+   * It has a source, and the strategy "cluster". Older daemons reboot without a rollout instead.
+   */
+  protobuf_c_boolean follows_source;
+  Martlet__Update__UpdateOffer *offer;
+  /*
+   * Its own `drain-timeout`, as in RebootRecord.
+   */
+  uint32_t drain_seconds;
+  /*
+   * When it first booted `version`, in seconds since 1970; 0 if that is unknown, or if the other slot
+   * has no release to go back to.
+   */
+  uint64_t updated;
 };
 #define MARTLET__UPDATE__UPDATE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0 }
 
 
 struct  Martlet__Update__RolloutMachine
@@ -630,6 +668,32 @@ struct  Martlet__Update__RolloutLog
 
 
 /*
+ * The state of a rollout to the machines that have an UpdateOffer. All other machines are `skipped`,
+ * so an older scheduler or CLI, which drops this message, leaves them alone too.
+ */
+struct  Martlet__Update__AutomaticRollout
+{
+  ProtobufCMessage base;
+  /*
+   * Its plan had no blocker in a maintenance window. Until then no machine installs the release.
+   */
+  protobuf_c_boolean has_begun;
+  /*
+   * Since when its plan has had a blocker, in seconds since 1970; 0 if it has none.
+   */
+  uint64_t blocked_since;
+  /*
+   * The machines that an operator has left out. Later rollouts of the version leave them out too.
+   */
+  size_t n_excluded;
+  char **excluded;
+};
+#define MARTLET__UPDATE__AUTOMATIC_ROLLOUT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__automatic_rollout__descriptor) \
+    , 0, 0, 0,NULL }
+
+
+/*
  * The rollout of one release, or of one cloud-config, through the cluster.
  */
 struct  Martlet__Update__ReleaseRollout
@@ -735,10 +799,19 @@ struct  Martlet__Update__ReleaseRollout
    * When that wait ends at the latest, in seconds since 1970; 0 if a maintenance window ends it.
    */
   uint64_t deadline;
+  /*
+   * Present if the leading scheduler has started it.
+   */
+  Martlet__Update__AutomaticRollout *automatic;
+  /*
+   * The versions that earlier rollouts have given up, oldest first. None is rolled out automatically.
+   */
+  size_t n_rejected;
+  char **rejected;
 };
 #define MARTLET__UPDATE__RELEASE_ROLLOUT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__release_rollout__descriptor) \
-    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0,NULL, 0, 0, 0,NULL, 0, 0,NULL, NULL, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__UPDATE__RELEASE_PHASE__RELEASE_PHASE_RUNNING, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0,NULL, 0, 0, 0,NULL, 0, 0,NULL, NULL, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0, NULL, 0,NULL }
 
 
 struct  Martlet__Update__UpdateEvent
@@ -776,10 +849,14 @@ struct  Martlet__Update__PendingUpdate
    * The reboots after which the boot loader did not start it.
    */
   uint32_t missed_boots;
+  /*
+   * When it first booted, in seconds since 1970; 0 until then.
+   */
+  uint64_t booted;
 };
 #define MARTLET__UPDATE__PENDING_UPDATE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__pending_update__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__UPDATE__UPDATE_ORIGIN__UPDATE_ORIGIN_MANUAL, 0, 0, 0, 0 }
 
 
 /*
@@ -822,10 +899,14 @@ struct  Martlet__Update__UpdateJournal
    * Whether the other slot boots next because a rollout is rolling back.
    */
   protobuf_c_boolean follows_rollback;
+  /*
+   * It is kept until the source withdraws it, or its rollout has ended.
+   */
+  Martlet__Update__UpdateOffer *offer;
 };
 #define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL, 0 }
+    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, NULL }
 
 
 /* Martlet__Update__SlotStatus methods */
@@ -1151,6 +1232,25 @@ Martlet__Update__UpdateFailure *
 void   martlet__update__update_failure__free_unpacked
                      (Martlet__Update__UpdateFailure *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Update__UpdateOffer methods */
+void   martlet__update__update_offer__init
+                     (Martlet__Update__UpdateOffer         *message);
+size_t martlet__update__update_offer__get_packed_size
+                     (const Martlet__Update__UpdateOffer   *message);
+size_t martlet__update__update_offer__pack
+                     (const Martlet__Update__UpdateOffer   *message,
+                      uint8_t             *out);
+size_t martlet__update__update_offer__pack_to_buffer
+                     (const Martlet__Update__UpdateOffer   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__UpdateOffer *
+       martlet__update__update_offer__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__update_offer__free_unpacked
+                     (Martlet__Update__UpdateOffer *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Update__UpdateRecord methods */
 void   martlet__update__update_record__init
                      (Martlet__Update__UpdateRecord         *message);
@@ -1264,6 +1364,25 @@ Martlet__Update__RolloutLog *
                       const uint8_t       *data);
 void   martlet__update__rollout_log__free_unpacked
                      (Martlet__Update__RolloutLog *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__AutomaticRollout methods */
+void   martlet__update__automatic_rollout__init
+                     (Martlet__Update__AutomaticRollout         *message);
+size_t martlet__update__automatic_rollout__get_packed_size
+                     (const Martlet__Update__AutomaticRollout   *message);
+size_t martlet__update__automatic_rollout__pack
+                     (const Martlet__Update__AutomaticRollout   *message,
+                      uint8_t             *out);
+size_t martlet__update__automatic_rollout__pack_to_buffer
+                     (const Martlet__Update__AutomaticRollout   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__AutomaticRollout *
+       martlet__update__automatic_rollout__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__automatic_rollout__free_unpacked
+                     (Martlet__Update__AutomaticRollout *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Update__ReleaseRollout methods */
 void   martlet__update__release_rollout__init
@@ -1394,6 +1513,9 @@ typedef void (*Martlet__Update__CachedBundle_Closure)
 typedef void (*Martlet__Update__UpdateFailure_Closure)
                  (const Martlet__Update__UpdateFailure *message,
                   void *closure_data);
+typedef void (*Martlet__Update__UpdateOffer_Closure)
+                 (const Martlet__Update__UpdateOffer *message,
+                  void *closure_data);
 typedef void (*Martlet__Update__UpdateRecord_Closure)
                  (const Martlet__Update__UpdateRecord *message,
                   void *closure_data);
@@ -1411,6 +1533,9 @@ typedef void (*Martlet__Update__ConfigChange_Closure)
                   void *closure_data);
 typedef void (*Martlet__Update__RolloutLog_Closure)
                  (const Martlet__Update__RolloutLog *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__AutomaticRollout_Closure)
+                 (const Martlet__Update__AutomaticRollout *message,
                   void *closure_data);
 typedef void (*Martlet__Update__ReleaseRollout_Closure)
                  (const Martlet__Update__ReleaseRollout *message,
@@ -1451,12 +1576,14 @@ extern const ProtobufCMessageDescriptor martlet__update__cluster_version_range__
 extern const ProtobufCMessageDescriptor martlet__update__known_release__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_failure__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__update_offer__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_machine__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_trial__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_suspect__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__config_change__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_log__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__automatic_rollout__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__update_event__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor;

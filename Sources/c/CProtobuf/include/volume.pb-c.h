@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Volume__VolumeName Martlet__Volume__VolumeName;
 typedef struct Martlet__Volume__VolumeSet Martlet__Volume__VolumeSet;
 typedef struct Martlet__Volume__VolumeProgress Martlet__Volume__VolumeProgress;
+typedef struct Martlet__Volume__PlannedSwitch Martlet__Volume__PlannedSwitch;
 typedef struct Martlet__Volume__VolumeOperation Martlet__Volume__VolumeOperation;
 typedef struct Martlet__Volume__VolumeCopy Martlet__Volume__VolumeCopy;
 typedef struct Martlet__Volume__VolumeBackup Martlet__Volume__VolumeBackup;
@@ -184,6 +185,35 @@ struct  Martlet__Volume__VolumeProgress
     , 0, 0, 0, 0, 0 }
 
 
+/*
+ * A move to the standby copy, ahead of a reboot.
+ */
+struct  Martlet__Volume__PlannedSwitch
+{
+  ProtobufCMessage base;
+  /*
+   * Those of the RebootRecord.
+   */
+  uint64_t asked;
+  uint64_t wave;
+  /*
+   * The units have failed on the source, and return to the machine that wanted to reboot.
+   */
+  protobuf_c_boolean goes_back;
+  /*
+   * With `goes_back`, the unit that ran there and did not become healthy; empty if none is known.
+   */
+  char *unit;
+  /*
+   * With `goes_back`, what was wrong; human-readable.
+   */
+  char *fault;
+};
+#define MARTLET__VOLUME__PLANNED_SWITCH__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__planned_switch__descriptor) \
+    , 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
 struct  Martlet__Volume__VolumeOperation
 {
   ProtobufCMessage base;
@@ -240,10 +270,14 @@ struct  Martlet__Volume__VolumeOperation
    */
   char *source_id;
   char *target_id;
+  /*
+   * Present in a move that goes back if its units fail on the target, and in the move back.
+   */
+  Martlet__Volume__PlannedSwitch *planned_switch;
 };
 #define MARTLET__VOLUME__VOLUME_OPERATION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_operation__descriptor) \
-    , 0, MARTLET__VOLUME__VOLUME_OPERATION_KIND__MOVE, MARTLET__VOLUME__VOLUME_PHASE__REQUESTED, NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, NULL, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , 0, MARTLET__VOLUME__VOLUME_OPERATION_KIND__MOVE, MARTLET__VOLUME__VOLUME_PHASE__REQUESTED, NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, NULL, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL }
 
 
 struct  Martlet__Volume__VolumeCopy
@@ -491,6 +525,25 @@ Martlet__Volume__VolumeProgress *
 void   martlet__volume__volume_progress__free_unpacked
                      (Martlet__Volume__VolumeProgress *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Volume__PlannedSwitch methods */
+void   martlet__volume__planned_switch__init
+                     (Martlet__Volume__PlannedSwitch         *message);
+size_t martlet__volume__planned_switch__get_packed_size
+                     (const Martlet__Volume__PlannedSwitch   *message);
+size_t martlet__volume__planned_switch__pack
+                     (const Martlet__Volume__PlannedSwitch   *message,
+                      uint8_t             *out);
+size_t martlet__volume__planned_switch__pack_to_buffer
+                     (const Martlet__Volume__PlannedSwitch   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__PlannedSwitch *
+       martlet__volume__planned_switch__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__planned_switch__free_unpacked
+                     (Martlet__Volume__PlannedSwitch *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Volume__VolumeOperation methods */
 void   martlet__volume__volume_operation__init
                      (Martlet__Volume__VolumeOperation         *message);
@@ -654,6 +707,9 @@ typedef void (*Martlet__Volume__VolumeSet_Closure)
 typedef void (*Martlet__Volume__VolumeProgress_Closure)
                  (const Martlet__Volume__VolumeProgress *message,
                   void *closure_data);
+typedef void (*Martlet__Volume__PlannedSwitch_Closure)
+                 (const Martlet__Volume__PlannedSwitch *message,
+                  void *closure_data);
 typedef void (*Martlet__Volume__VolumeOperation_Closure)
                  (const Martlet__Volume__VolumeOperation *message,
                   void *closure_data);
@@ -692,6 +748,7 @@ extern const ProtobufCEnumDescriptor    martlet__volume__volume_action__descript
 extern const ProtobufCMessageDescriptor martlet__volume__volume_name__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_set__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_progress__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__planned_switch__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_operation__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_backup__descriptor;

@@ -783,10 +783,14 @@ struct  Martlet__Wire__Error
    * With COMPACTED: the oldest available revision. With FUTURE_REVISION: the latest.
    */
   int64_t revision;
+  /*
+   * With INVALID_ARGUMENT, if the request is too large: the most bytes that it may have.
+   */
+  uint32_t size_limit;
 };
 #define MARTLET__WIRE__ERROR__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__wire__error__descriptor) \
-    , MARTLET__WIRE__ERROR_CODE__NONE, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, 0 }
+    , MARTLET__WIRE__ERROR_CODE__NONE, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, 0, 0 }
 
 
 /* Martlet__Wire__Hello methods */

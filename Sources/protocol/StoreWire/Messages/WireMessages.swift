@@ -822,6 +822,8 @@ package struct WireError: WireMessage {
     package var retryAfterMs: UInt32
     /// With COMPACTED: the oldest available revision. With FUTURE_REVISION: the latest.
     package var revision: Int64
+    /// With INVALID_ARGUMENT, if the request is too large: the most bytes that it may have.
+    package var sizeLimit: UInt32
 
     package init() { self.init(code: ErrorCode(rawValue: 0)) }
 
@@ -831,7 +833,8 @@ package struct WireError: WireMessage {
         leaderID: UInt64 = 0,
         leaderAddress: String = "",
         retryAfterMs: UInt32 = 0,
-        revision: Int64 = 0
+        revision: Int64 = 0,
+        sizeLimit: UInt32 = 0
     ) {
         self.code = code
         self.message = message
@@ -839,6 +842,7 @@ package struct WireError: WireMessage {
         self.leaderAddress = leaderAddress
         self.retryAfterMs = retryAfterMs
         self.revision = revision
+        self.sizeLimit = sizeLimit
     }
 }
 
@@ -866,6 +870,7 @@ extension WireError: @unsafe Packed {
         leaderAddress = unsafe String(unpacking: raw.leader_address)
         retryAfterMs = unsafe raw.retry_after_ms
         revision = unsafe raw.revision
+        sizeLimit = unsafe raw.size_limit
     }
 
     package func pack(into raw: inout Martlet__Wire__Error, _ arena: MessageArena) {
@@ -875,5 +880,6 @@ extension WireError: @unsafe Packed {
         unsafe raw.leader_address = arena.copy(leaderAddress)
         unsafe raw.retry_after_ms = retryAfterMs
         unsafe raw.revision = revision
+        unsafe raw.size_limit = sizeLimit
     }
 }

@@ -99,6 +99,10 @@ package struct ProblemRecord: WireMessage {
     package var ended: UInt64
     /// The hash of the URL that has been told of its beginning; 0 if none has.
     package var announcedTo: UInt64
+    /// The hashes of the last causes that the webhook has been told of.
+    package var announcedCauses: [UInt64]
+    /// Since when it has been absent, if it is kept open because it keeps returning; otherwise 0.
+    package var absentSince: UInt64
 
     package init() { self.init(kind: "") }
 
@@ -111,7 +115,9 @@ package struct ProblemRecord: WireMessage {
         command: String = "",
         since: UInt64 = 0,
         ended: UInt64 = 0,
-        announcedTo: UInt64 = 0
+        announcedTo: UInt64 = 0,
+        announcedCauses: [UInt64] = [],
+        absentSince: UInt64 = 0
     ) {
         self.kind = kind
         self.isError = isError
@@ -122,6 +128,8 @@ package struct ProblemRecord: WireMessage {
         self.since = since
         self.ended = ended
         self.announcedTo = announcedTo
+        self.announcedCauses = announcedCauses
+        self.absentSince = absentSince
     }
 }
 
@@ -152,6 +160,8 @@ extension ProblemRecord: @unsafe Packed {
         since = unsafe raw.since
         ended = unsafe raw.ended
         announcedTo = unsafe raw.announced_to
+        announcedCauses = unsafe Array(unpacking: raw.announced_causes, raw.n_announced_causes)
+        absentSince = unsafe raw.absent_since
     }
 
     package func pack(into raw: inout Martlet__Health__ProblemRecord, _ arena: MessageArena) {
@@ -164,10 +174,57 @@ extension ProblemRecord: @unsafe Packed {
         unsafe raw.since = since
         unsafe raw.ended = ended
         unsafe raw.announced_to = announcedTo
+        unsafe raw.n_announced_causes = announcedCauses.count
+        unsafe raw.announced_causes = arena.copy(announcedCauses)
+        unsafe raw.absent_since = absentSince
     }
 }
 
-/// The result of the last request to the webhook.
+/// The recent times that a machine went offline without a drain or a coordinated reboot.
+package struct OutageRecord: WireMessage {
+    /// The oldest comes first.
+    package var beginnings: [UInt64]
+    /// The last outage has not ended.
+    package var isOffline: Bool
+
+    package init() { self.init(beginnings: []) }
+
+    package init(beginnings: [UInt64] = [], isOffline: Bool = false) {
+        self.beginnings = beginnings
+        self.isOffline = isOffline
+    }
+}
+
+extension OutageRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension OutageRecord: @unsafe Packed {
+    package static var name: StaticString { "OutageRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Health__OutageRecord>) {
+        unsafe martlet__health__outage_record__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Health__OutageRecord) {
+        self.init()
+        beginnings = unsafe Array(unpacking: raw.beginnings, raw.n_beginnings)
+        isOffline = unsafe raw.is_offline != 0
+    }
+
+    package func pack(into raw: inout Martlet__Health__OutageRecord, _ arena: MessageArena) {
+        unsafe raw.n_beginnings = beginnings.count
+        unsafe raw.beginnings = arena.copy(beginnings)
+        unsafe raw.is_offline = isOffline ? 1 : 0
+    }
+}
+
+/// The result of the last request to the webhook, or to the heartbeat's URL.
 package struct WebhookStatus: WireMessage {
     /// The hash of the URL.
     package var urlHash: UInt64

@@ -171,13 +171,18 @@ package struct OpenPort: WireMessage {
     package var sources: [String]
     /// Human-readable.
     package var reason: String
+    /// Martlet has opened it for itself or for a unit, and the cloud-config does not name it.
+    package var automatic: Bool
 
     package init() { self.init(ports: "") }
 
-    package init(ports: String = "", sources: [String] = [], reason: String = "") {
+    package init(
+        ports: String = "", sources: [String] = [], reason: String = "", automatic: Bool = false
+    ) {
         self.ports = ports
         self.sources = sources
         self.reason = reason
+        self.automatic = automatic
     }
 }
 
@@ -202,6 +207,7 @@ extension OpenPort: @unsafe Packed {
         ports = unsafe String(unpacking: raw.ports)
         sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
         reason = unsafe String(unpacking: raw.reason)
+        automatic = unsafe raw.automatic != 0
     }
 
     package func pack(into raw: inout Martlet__Network__OpenPort, _ arena: MessageArena) {
@@ -209,6 +215,7 @@ extension OpenPort: @unsafe Packed {
         unsafe raw.n_sources = sources.count
         unsafe raw.sources = arena.copy(sources)
         unsafe raw.reason = arena.copy(reason)
+        unsafe raw.automatic = automatic ? 1 : 0
     }
 }
 

@@ -185,6 +185,14 @@ package struct ProjectService: WireMessage {
     package var wasFailing: Bool
     /// RolloutRecord.since of the unit's earlier rolling update, which says nothing about this one.
     package var earlierUpdate: UInt64
+    /// The JobRecord (scheduler.proto) of the unit that the deployment has replaced, for a
+    /// rollback.
+    package var earlierRun: [UInt8]
+    /// The deployment that last changed its unit file, and when that ended, in nanoseconds since
+    /// 1970.
+    /// Both are 0 if that is unknown, and after a rollback.
+    package var changedIn: UInt64
+    package var changedAt: UInt64
 
     package init() { self.init(name: "") }
 
@@ -196,7 +204,10 @@ package struct ProjectService: WireMessage {
         step: ServiceStep = ServiceStep(rawValue: 0),
         replaces: [String] = [],
         wasFailing: Bool = false,
-        earlierUpdate: UInt64 = 0
+        earlierUpdate: UInt64 = 0,
+        earlierRun: [UInt8] = [],
+        changedIn: UInt64 = 0,
+        changedAt: UInt64 = 0
     ) {
         self.name = name
         self.unit = unit
@@ -206,6 +217,9 @@ package struct ProjectService: WireMessage {
         self.replaces = replaces
         self.wasFailing = wasFailing
         self.earlierUpdate = earlierUpdate
+        self.earlierRun = earlierRun
+        self.changedIn = changedIn
+        self.changedAt = changedAt
     }
 }
 
@@ -235,6 +249,9 @@ extension ProjectService: @unsafe Packed {
         replaces = unsafe Array(unpacking: raw.replaces, raw.n_replaces)
         wasFailing = unsafe raw.was_failing != 0
         earlierUpdate = unsafe raw.earlier_update
+        earlierRun = unsafe [UInt8](unpacking: raw.earlier_run)
+        changedIn = unsafe raw.changed_in
+        changedAt = unsafe raw.changed_at
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectService, _ arena: MessageArena) {
@@ -248,6 +265,9 @@ extension ProjectService: @unsafe Packed {
         unsafe raw.replaces = arena.copy(replaces)
         unsafe raw.was_failing = wasFailing ? 1 : 0
         unsafe raw.earlier_update = earlierUpdate
+        unsafe raw.earlier_run = arena.copy(earlierRun)
+        unsafe raw.changed_in = changedIn
+        unsafe raw.changed_at = changedAt
     }
 }
 
@@ -274,6 +294,8 @@ package struct ProjectRecord: WireMessage {
     /// The volumes that belong to the project. The record outlives its services while there are
     /// any.
     package var volumes: [String]
+    /// The services that had run to their end when the deployment was rolled back.
+    package var completed: [String]
 
     package init() { self.init(version: 0) }
 
@@ -289,7 +311,8 @@ package struct ProjectRecord: WireMessage {
         unhealthy: String = "",
         secrets: [String] = [],
         id: UInt64 = 0,
-        volumes: [String] = []
+        volumes: [String] = [],
+        completed: [String] = []
     ) {
         self.version = version
         self.phase = phase
@@ -303,6 +326,7 @@ package struct ProjectRecord: WireMessage {
         self.secrets = secrets
         self.id = id
         self.volumes = volumes
+        self.completed = completed
     }
 }
 
@@ -336,6 +360,7 @@ extension ProjectRecord: @unsafe Packed {
         secrets = unsafe Array(unpacking: raw.secrets, raw.n_secrets)
         id = unsafe raw.id
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
+        completed = unsafe Array(unpacking: raw.completed, raw.n_completed)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -355,6 +380,8 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.id = id
         unsafe raw.n_volumes = volumes.count
         unsafe raw.volumes = arena.copy(volumes)
+        unsafe raw.n_completed = completed.count
+        unsafe raw.completed = arena.copy(completed)
     }
 }
 

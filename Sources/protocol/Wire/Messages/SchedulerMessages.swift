@@ -171,6 +171,9 @@ package struct UnitWish: WireMessage {
     /// are healthy, and `paused` is the version whose rollout is paused.
     package var approved: UInt64
     package var paused: UInt64
+    /// A rollback returns to a file that has run before. The leader takes this record for that run,
+    /// if its version fits, and so starts nothing that has ended.
+    package var earlierRun: JobRecord?
 
     package init() { self.init(text: "") }
 
@@ -180,7 +183,8 @@ package struct UnitWish: WireMessage {
         count: UInt32 = 0,
         restarts: UInt64 = 0,
         approved: UInt64 = 0,
-        paused: UInt64 = 0
+        paused: UInt64 = 0,
+        earlierRun: JobRecord? = nil
     ) {
         self.text = text
         self.target = target
@@ -188,6 +192,7 @@ package struct UnitWish: WireMessage {
         self.restarts = restarts
         self.approved = approved
         self.paused = paused
+        self.earlierRun = earlierRun
     }
 }
 
@@ -215,6 +220,7 @@ extension UnitWish: @unsafe Packed {
         restarts = unsafe raw.restarts
         approved = unsafe raw.approved
         paused = unsafe raw.paused
+        earlierRun = unsafe JobRecord?(unpacking: raw.earlier_run)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__UnitWish, _ arena: MessageArena) {
@@ -224,6 +230,7 @@ extension UnitWish: @unsafe Packed {
         unsafe raw.restarts = restarts
         unsafe raw.approved = approved
         unsafe raw.paused = paused
+        unsafe raw.earlier_run = arena.copy(earlierRun)
     }
 }
 
@@ -289,7 +296,7 @@ extension RolloutRecord: @unsafe Packed {
     }
 }
 
-/// The current or most recent run of a job.
+/// The current or most recent run of a job, or the instances of a service that have ended.
 package struct JobRecord: WireMessage {
     /// When it was due, in seconds since 1970; 0 for a job without a schedule.
     package var run: UInt64
@@ -305,6 +312,8 @@ package struct JobRecord: WireMessage {
     /// For the first few instances that failed, and the latest that succeeded. Older schedulers
     /// write none.
     package var attempts: [JobAttempt]
+    /// The unit is no job, but a service with Ends=.
+    package var isService: Bool
 
     package init() { self.init(run: 0) }
 
@@ -315,7 +324,8 @@ package struct JobRecord: WireMessage {
         beyond: [Int64] = [],
         failed: [Int64] = [],
         ended: UInt64 = 0,
-        attempts: [JobAttempt] = []
+        attempts: [JobAttempt] = [],
+        isService: Bool = false
     ) {
         self.run = run
         self.version = version
@@ -324,6 +334,7 @@ package struct JobRecord: WireMessage {
         self.failed = failed
         self.ended = ended
         self.attempts = attempts
+        self.isService = isService
     }
 }
 
@@ -352,6 +363,7 @@ extension JobRecord: @unsafe Packed {
         failed = unsafe Array(unpacking: raw.failed, raw.n_failed)
         ended = unsafe raw.ended
         attempts = unsafe Array(unpacking: raw.attempts, raw.n_attempts)
+        isService = unsafe raw.is_service != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__JobRecord, _ arena: MessageArena) {
@@ -365,6 +377,7 @@ extension JobRecord: @unsafe Packed {
         unsafe raw.ended = ended
         unsafe raw.n_attempts = attempts.count
         unsafe raw.attempts = arena.copy(attempts)
+        unsafe raw.is_service = isService ? 1 : 0
     }
 }
 
@@ -375,13 +388,18 @@ package struct JobAttempt: WireMessage {
     package var machine: String
     /// Why it failed; human-readable, and truncated if long. Empty if it succeeded.
     package var reason: String
+    /// As in UnitReport.
+    package var exitCode: Int32
 
     package init() { self.init(instance: 0) }
 
-    package init(instance: Int64 = 0, machine: String = "", reason: String = "") {
+    package init(
+        instance: Int64 = 0, machine: String = "", reason: String = "", exitCode: Int32 = 0
+    ) {
         self.instance = instance
         self.machine = machine
         self.reason = reason
+        self.exitCode = exitCode
     }
 }
 
@@ -406,12 +424,14 @@ extension JobAttempt: @unsafe Packed {
         instance = unsafe raw.instance
         machine = unsafe String(unpacking: raw.machine)
         reason = unsafe String(unpacking: raw.reason)
+        exitCode = unsafe raw.exit_code
     }
 
     package func pack(into raw: inout Martlet__Scheduler__JobAttempt, _ arena: MessageArena) {
         unsafe raw.instance = instance
         unsafe raw.machine = arena.copy(machine)
         unsafe raw.reason = arena.copy(reason)
+        unsafe raw.exit_code = exitCode
     }
 }
 
@@ -434,6 +454,10 @@ package struct RebootRecord: WireMessage {
     package var wave: UInt64
     /// The machine is not drained. The rollout of a cloud-config writes and deletes such a record.
     package var keepsUnits: Bool
+    /// Why the leader has called the reboot off; human-readable. Such a request holds no lock and
+    /// is
+    /// never granted, and its machine deletes it.
+    package var calledOff: String
 
     package init() { self.init(asked: 0) }
 
@@ -444,7 +468,8 @@ package struct RebootRecord: WireMessage {
         exclusive: Bool = false,
         drainSeconds: UInt32 = 0,
         wave: UInt64 = 0,
-        keepsUnits: Bool = false
+        keepsUnits: Bool = false,
+        calledOff: String = ""
     ) {
         self.asked = asked
         self.granted = granted
@@ -453,6 +478,7 @@ package struct RebootRecord: WireMessage {
         self.drainSeconds = drainSeconds
         self.wave = wave
         self.keepsUnits = keepsUnits
+        self.calledOff = calledOff
     }
 }
 
@@ -481,6 +507,7 @@ extension RebootRecord: @unsafe Packed {
         drainSeconds = unsafe raw.drain_seconds
         wave = unsafe raw.wave
         keepsUnits = unsafe raw.keeps_units != 0
+        calledOff = unsafe String(unpacking: raw.called_off)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: MessageArena) {
@@ -491,6 +518,7 @@ extension RebootRecord: @unsafe Packed {
         unsafe raw.drain_seconds = drainSeconds
         unsafe raw.wave = wave
         unsafe raw.keeps_units = keepsUnits ? 1 : 0
+        unsafe raw.called_off = arena.copy(calledOff)
     }
 }
 
@@ -1188,6 +1216,10 @@ package struct Assignment: WireMessage {
     /// ID
     /// does not start the unit.
     package var machineID: String
+    /// The unit has ended with this code, and a reboot does not start it. Used only in a machine's
+    /// local state.
+    package var ended: Bool
+    package var exitCode: Int32
 
     package init() { self.init(text: "") }
 
@@ -1196,13 +1228,17 @@ package struct Assignment: WireMessage {
         target: AssignmentTarget = AssignmentTarget(rawValue: 0),
         restarts: UInt64 = 0,
         started: Bool = false,
-        machineID: String = ""
+        machineID: String = "",
+        ended: Bool = false,
+        exitCode: Int32 = 0
     ) {
         self.text = text
         self.target = target
         self.restarts = restarts
         self.started = started
         self.machineID = machineID
+        self.ended = ended
+        self.exitCode = exitCode
     }
 }
 
@@ -1229,6 +1265,8 @@ extension Assignment: @unsafe Packed {
         restarts = unsafe raw.restarts
         started = unsafe raw.started != 0
         machineID = unsafe String(unpacking: raw.machine_id)
+        ended = unsafe raw.ended != 0
+        exitCode = unsafe raw.exit_code
     }
 
     package func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: MessageArena) {
@@ -1237,6 +1275,8 @@ extension Assignment: @unsafe Packed {
         unsafe raw.restarts = restarts
         unsafe raw.started = started ? 1 : 0
         unsafe raw.machine_id = arena.copy(machineID)
+        unsafe raw.ended = ended ? 1 : 0
+        unsafe raw.exit_code = exitCode
     }
 }
 
@@ -1269,6 +1309,9 @@ package struct UnitReport: WireMessage {
     package var crashLoopSince: UInt64
     /// The image that its start waits for, while the download advances.
     package var pulling: String
+    /// While it is exited or failed: the exit code of its process, as a shell gives it. It is 0 if
+    /// that is unknown.
+    package var exitCode: Int32
 
     package init() { self.init(active: "") }
 
@@ -1286,7 +1329,8 @@ package struct UnitReport: WireMessage {
         automaticRestarts: UInt32 = 0,
         lastExit: String = "",
         crashLoopSince: UInt64 = 0,
-        pulling: String = ""
+        pulling: String = "",
+        exitCode: Int32 = 0
     ) {
         self.active = active
         self.sub = sub
@@ -1302,6 +1346,7 @@ package struct UnitReport: WireMessage {
         self.lastExit = lastExit
         self.crashLoopSince = crashLoopSince
         self.pulling = pulling
+        self.exitCode = exitCode
     }
 }
 
@@ -1337,6 +1382,7 @@ extension UnitReport: @unsafe Packed {
         lastExit = unsafe String(unpacking: raw.last_exit)
         crashLoopSince = unsafe raw.crash_loop_since
         pulling = unsafe String(unpacking: raw.pulling)
+        exitCode = unsafe raw.exit_code
     }
 
     package func pack(into raw: inout Martlet__Scheduler__UnitReport, _ arena: MessageArena) {
@@ -1354,6 +1400,7 @@ extension UnitReport: @unsafe Packed {
         unsafe raw.last_exit = arena.copy(lastExit)
         unsafe raw.crash_loop_since = crashLoopSince
         unsafe raw.pulling = arena.copy(pulling)
+        unsafe raw.exit_code = exitCode
     }
 }
 

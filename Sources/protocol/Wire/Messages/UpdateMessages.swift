@@ -270,6 +270,8 @@ package struct UpdateStatusResponse: WireMessage {
     /// The configured source, and the result of its last check; human-readable.
     package var source: String
     package var lastCheck: String
+    /// Why the coordinated reboot that an operator last asked for was called off; human-readable.
+    package var rebootCalledOff: String
 
     package init() { self.init(machine: "") }
 
@@ -285,7 +287,8 @@ package struct UpdateStatusResponse: WireMessage {
         record: UpdateRecord? = nil,
         history: [UpdateEvent] = [],
         source: String = "",
-        lastCheck: String = ""
+        lastCheck: String = "",
+        rebootCalledOff: String = ""
     ) {
         self.machine = machine
         self.boot = boot
@@ -299,6 +302,7 @@ package struct UpdateStatusResponse: WireMessage {
         self.history = history
         self.source = source
         self.lastCheck = lastCheck
+        self.rebootCalledOff = rebootCalledOff
     }
 }
 
@@ -332,6 +336,7 @@ extension UpdateStatusResponse: @unsafe Packed {
         history = unsafe Array(unpacking: raw.history, raw.n_history)
         source = unsafe String(unpacking: raw.source)
         lastCheck = unsafe String(unpacking: raw.last_check)
+        rebootCalledOff = unsafe String(unpacking: raw.reboot_called_off)
     }
 
     package func pack(
@@ -352,6 +357,7 @@ extension UpdateStatusResponse: @unsafe Packed {
         unsafe raw.history = arena.copy(history)
         unsafe raw.source = arena.copy(source)
         unsafe raw.last_check = arena.copy(lastCheck)
+        unsafe raw.reboot_called_off = arena.copy(rebootCalledOff)
     }
 }
 
@@ -967,6 +973,48 @@ extension UpdateFailure: @unsafe Packed {
     }
 }
 
+/// A release that a machine has downloaded from its source, and takes in an automatic rollout.
+package struct UpdateOffer: WireMessage {
+    package var version: String
+    /// As in CachedBundle.
+    package var content: String
+
+    package init() { self.init(version: "") }
+
+    package init(version: String = "", content: String = "") {
+        self.version = version
+        self.content = content
+    }
+}
+
+extension UpdateOffer {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension UpdateOffer: @unsafe Packed {
+    package static var name: StaticString { "UpdateOffer" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__UpdateOffer>) {
+        unsafe martlet__update__update_offer__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Update__UpdateOffer) {
+        self.init()
+        version = unsafe String(unpacking: raw.version)
+        content = unsafe String(unpacking: raw.content)
+    }
+
+    package func pack(into raw: inout Martlet__Update__UpdateOffer, _ arena: MessageArena) {
+        unsafe raw.version = arena.copy(version)
+        unsafe raw.content = arena.copy(content)
+    }
+}
+
 package struct UpdateRecord: WireMessage {
     /// The running version, and whether its boot is confirmed.
     package var version: String
@@ -991,12 +1039,22 @@ package struct UpdateRecord: WireMessage {
     package var windows: [String]
     /// The daemon acts on the `stage` of a RolloutMachine. Older ones act only on `current`.
     package var followsStages: Bool
-    /// It has maintenance windows, and none is open. Set only while a rollout honours them.
+    /// It has maintenance windows, and none is open. Set only with an `offer`, or while a rollout
+    /// honours them.
     package var outsideWindow: Bool
     /// The attempt of a rollout that is rolling back, once the machine has nothing of it left to
     /// boot.
     package var withdrawn: UInt64
     package var releases: [KnownRelease]
+    /// It has a source, and the strategy "cluster". Older daemons reboot without a rollout instead.
+    package var followsSource: Bool
+    package var offer: UpdateOffer?
+    /// Its own `drain-timeout`, as in RebootRecord.
+    package var drainSeconds: UInt32
+    /// When it first booted `version`, in seconds since 1970; 0 if that is unknown, or if the other
+    /// slot
+    /// has no release to go back to.
+    package var updated: UInt64
 
     package init() { self.init(version: "") }
 
@@ -1016,7 +1074,11 @@ package struct UpdateRecord: WireMessage {
         followsStages: Bool = false,
         outsideWindow: Bool = false,
         withdrawn: UInt64 = 0,
-        releases: [KnownRelease] = []
+        releases: [KnownRelease] = [],
+        followsSource: Bool = false,
+        offer: UpdateOffer? = nil,
+        drainSeconds: UInt32 = 0,
+        updated: UInt64 = 0
     ) {
         self.version = version
         self.confirmed = confirmed
@@ -1034,6 +1096,10 @@ package struct UpdateRecord: WireMessage {
         self.outsideWindow = outsideWindow
         self.withdrawn = withdrawn
         self.releases = releases
+        self.followsSource = followsSource
+        self.offer = offer
+        self.drainSeconds = drainSeconds
+        self.updated = updated
     }
 }
 
@@ -1071,6 +1137,10 @@ extension UpdateRecord: @unsafe Packed {
         outsideWindow = unsafe raw.outside_window != 0
         withdrawn = unsafe raw.withdrawn
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
+        followsSource = unsafe raw.follows_source != 0
+        offer = unsafe UpdateOffer?(unpacking: raw.offer)
+        drainSeconds = unsafe raw.drain_seconds
+        updated = unsafe raw.updated
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: MessageArena) {
@@ -1095,6 +1165,10 @@ extension UpdateRecord: @unsafe Packed {
         unsafe raw.withdrawn = withdrawn
         unsafe raw.n_releases = releases.count
         unsafe raw.releases = arena.copy(releases)
+        unsafe raw.follows_source = followsSource ? 1 : 0
+        unsafe raw.offer = arena.copy(offer)
+        unsafe raw.drain_seconds = drainSeconds
+        unsafe raw.updated = updated
     }
 }
 
@@ -1381,6 +1455,58 @@ extension RolloutLog: @unsafe Packed {
     }
 }
 
+/// The state of a rollout to the machines that have an UpdateOffer. All other machines are
+/// `skipped`,
+/// so an older scheduler or CLI, which drops this message, leaves them alone too.
+package struct AutomaticRollout: WireMessage {
+    /// Its plan had no blocker in a maintenance window. Until then no machine installs the release.
+    package var hasBegun: Bool
+    /// Since when its plan has had a blocker, in seconds since 1970; 0 if it has none.
+    package var blockedSince: UInt64
+    /// The machines that an operator has left out. Later rollouts of the version leave them out
+    /// too.
+    package var excluded: [String]
+
+    package init() { self.init(hasBegun: false) }
+
+    package init(hasBegun: Bool = false, blockedSince: UInt64 = 0, excluded: [String] = []) {
+        self.hasBegun = hasBegun
+        self.blockedSince = blockedSince
+        self.excluded = excluded
+    }
+}
+
+extension AutomaticRollout {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension AutomaticRollout: @unsafe Packed {
+    package static var name: StaticString { "AutomaticRollout" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__AutomaticRollout>) {
+        unsafe martlet__update__automatic_rollout__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Update__AutomaticRollout) {
+        self.init()
+        hasBegun = unsafe raw.has_begun != 0
+        blockedSince = unsafe raw.blocked_since
+        excluded = unsafe Array(unpacking: raw.excluded, raw.n_excluded)
+    }
+
+    package func pack(into raw: inout Martlet__Update__AutomaticRollout, _ arena: MessageArena) {
+        unsafe raw.has_begun = hasBegun ? 1 : 0
+        unsafe raw.blocked_since = blockedSince
+        unsafe raw.n_excluded = excluded.count
+        unsafe raw.excluded = arena.copy(excluded)
+    }
+}
+
 /// The rollout of one release, or of one cloud-config, through the cluster.
 package struct ReleaseRollout: WireMessage {
     /// Changes when a rollout is started or resumed, so that earlier failures do not count.
@@ -1438,6 +1564,11 @@ package struct ReleaseRollout: WireMessage {
     package var waiting: String
     /// When that wait ends at the latest, in seconds since 1970; 0 if a maintenance window ends it.
     package var deadline: UInt64
+    /// Present if the leading scheduler has started it.
+    package var automatic: AutomaticRollout?
+    /// The versions that earlier rollouts have given up, oldest first. None is rolled out
+    /// automatically.
+    package var rejected: [String]
 
     package init() { self.init(attempt: 0) }
 
@@ -1473,7 +1604,9 @@ package struct ReleaseRollout: WireMessage {
         failingSince: UInt64 = 0,
         restarts: UInt64 = 0,
         waiting: String = "",
-        deadline: UInt64 = 0
+        deadline: UInt64 = 0,
+        automatic: AutomaticRollout? = nil,
+        rejected: [String] = []
     ) {
         self.attempt = attempt
         self.version = version
@@ -1507,6 +1640,8 @@ package struct ReleaseRollout: WireMessage {
         self.restarts = restarts
         self.waiting = waiting
         self.deadline = deadline
+        self.automatic = automatic
+        self.rejected = rejected
     }
 }
 
@@ -1560,6 +1695,8 @@ extension ReleaseRollout: @unsafe Packed {
         restarts = unsafe raw.restarts
         waiting = unsafe String(unpacking: raw.waiting)
         deadline = unsafe raw.deadline
+        automatic = unsafe AutomaticRollout?(unpacking: raw.automatic)
+        rejected = unsafe Array(unpacking: raw.rejected, raw.n_rejected)
     }
 
     package func pack(into raw: inout Martlet__Update__ReleaseRollout, _ arena: MessageArena) {
@@ -1599,6 +1736,9 @@ extension ReleaseRollout: @unsafe Packed {
         unsafe raw.restarts = restarts
         unsafe raw.waiting = arena.copy(waiting)
         unsafe raw.deadline = deadline
+        unsafe raw.automatic = arena.copy(automatic)
+        unsafe raw.n_rejected = rejected.count
+        unsafe raw.rejected = arena.copy(rejected)
     }
 }
 
@@ -1654,6 +1794,8 @@ package struct PendingUpdate: WireMessage {
     package var expires: UInt64
     /// The reboots after which the boot loader did not start it.
     package var missedBoots: UInt32
+    /// When it first booted, in seconds since 1970; 0 until then.
+    package var booted: UInt64
 
     package init() { self.init(version: "") }
 
@@ -1663,7 +1805,8 @@ package struct PendingUpdate: WireMessage {
         origin: UpdateOrigin = UpdateOrigin(rawValue: 0),
         attempt: UInt64 = 0,
         expires: UInt64 = 0,
-        missedBoots: UInt32 = 0
+        missedBoots: UInt32 = 0,
+        booted: UInt64 = 0
     ) {
         self.version = version
         self.content = content
@@ -1671,6 +1814,7 @@ package struct PendingUpdate: WireMessage {
         self.attempt = attempt
         self.expires = expires
         self.missedBoots = missedBoots
+        self.booted = booted
     }
 }
 
@@ -1698,6 +1842,7 @@ extension PendingUpdate: @unsafe Packed {
         attempt = unsafe raw.attempt
         expires = unsafe raw.expires
         missedBoots = unsafe raw.missed_boots
+        booted = unsafe raw.booted
     }
 
     package func pack(into raw: inout Martlet__Update__PendingUpdate, _ arena: MessageArena) {
@@ -1707,6 +1852,7 @@ extension PendingUpdate: @unsafe Packed {
         unsafe raw.attempt = attempt
         unsafe raw.expires = expires
         unsafe raw.missed_boots = missedBoots
+        unsafe raw.booted = booted
     }
 }
 
@@ -1730,6 +1876,8 @@ package struct UpdateJournal: WireMessage {
     package var releases: [KnownRelease]
     /// Whether the other slot boots next because a rollout is rolling back.
     package var followsRollback: Bool
+    /// It is kept until the source withdraws it, or its rollout has ended.
+    package var offer: UpdateOffer?
 
     package init() { self.init(pending: nil) }
 
@@ -1745,7 +1893,8 @@ package struct UpdateJournal: WireMessage {
         confirmed: PendingUpdate? = nil,
         rebootedFrom: String = "",
         releases: [KnownRelease] = [],
-        followsRollback: Bool = false
+        followsRollback: Bool = false,
+        offer: UpdateOffer? = nil
     ) {
         self.pending = pending
         self.floor = floor
@@ -1759,6 +1908,7 @@ package struct UpdateJournal: WireMessage {
         self.rebootedFrom = rebootedFrom
         self.releases = releases
         self.followsRollback = followsRollback
+        self.offer = offer
     }
 }
 
@@ -1792,6 +1942,7 @@ extension UpdateJournal: @unsafe Packed {
         rebootedFrom = unsafe String(unpacking: raw.rebooted_from)
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
         followsRollback = unsafe raw.follows_rollback != 0
+        offer = unsafe UpdateOffer?(unpacking: raw.offer)
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: MessageArena) {
@@ -1811,5 +1962,6 @@ extension UpdateJournal: @unsafe Packed {
         unsafe raw.n_releases = releases.count
         unsafe raw.releases = arena.copy(releases)
         unsafe raw.follows_rollback = followsRollback ? 1 : 0
+        unsafe raw.offer = arena.copy(offer)
     }
 }

@@ -340,6 +340,70 @@ extension VolumeProgress: @unsafe Packed {
     }
 }
 
+/// A move to the standby copy, ahead of a reboot.
+package struct PlannedSwitch: WireMessage {
+    /// Those of the RebootRecord.
+    package var asked: UInt64
+    package var wave: UInt64
+    /// The units have failed on the source, and return to the machine that wanted to reboot.
+    package var goesBack: Bool
+    /// With `goes_back`, the unit that ran there and did not become healthy; empty if none is
+    /// known.
+    package var unit: String
+    /// With `goes_back`, what was wrong; human-readable.
+    package var fault: String
+
+    package init() { self.init(asked: 0) }
+
+    package init(
+        asked: UInt64 = 0,
+        wave: UInt64 = 0,
+        goesBack: Bool = false,
+        unit: String = "",
+        fault: String = ""
+    ) {
+        self.asked = asked
+        self.wave = wave
+        self.goesBack = goesBack
+        self.unit = unit
+        self.fault = fault
+    }
+}
+
+extension PlannedSwitch {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension PlannedSwitch: @unsafe Packed {
+    package static var name: StaticString { "PlannedSwitch" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__PlannedSwitch>) {
+        unsafe martlet__volume__planned_switch__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__PlannedSwitch) {
+        self.init()
+        asked = unsafe raw.asked
+        wave = unsafe raw.wave
+        goesBack = unsafe raw.goes_back != 0
+        unit = unsafe String(unpacking: raw.unit)
+        fault = unsafe String(unpacking: raw.fault)
+    }
+
+    package func pack(into raw: inout Martlet__Volume__PlannedSwitch, _ arena: MessageArena) {
+        unsafe raw.asked = asked
+        unsafe raw.wave = wave
+        unsafe raw.goes_back = goesBack ? 1 : 0
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.fault = arena.copy(fault)
+    }
+}
+
 package struct VolumeOperation: WireMessage {
     /// It also names the copy that the source is left with. The next number names what the target
     /// had.
@@ -373,6 +437,8 @@ package struct VolumeOperation: WireMessage {
     /// The machines' IDs.
     package var sourceID: String
     package var targetID: String
+    /// Present in a move that goes back if its units fail on the target, and in the move back.
+    package var plannedSwitch: PlannedSwitch?
 
     package init() { self.init(id: 0) }
 
@@ -396,7 +462,8 @@ package struct VolumeOperation: WireMessage {
         needsLostSource: Bool = false,
         automatic: Bool = false,
         sourceID: String = "",
-        targetID: String = ""
+        targetID: String = "",
+        plannedSwitch: PlannedSwitch? = nil
     ) {
         self.id = id
         self.kind = kind
@@ -418,6 +485,7 @@ package struct VolumeOperation: WireMessage {
         self.automatic = automatic
         self.sourceID = sourceID
         self.targetID = targetID
+        self.plannedSwitch = plannedSwitch
     }
 }
 
@@ -459,6 +527,7 @@ extension VolumeOperation: @unsafe Packed {
         automatic = unsafe raw.automatic != 0
         sourceID = unsafe String(unpacking: raw.source_id)
         targetID = unsafe String(unpacking: raw.target_id)
+        plannedSwitch = unsafe PlannedSwitch?(unpacking: raw.planned_switch)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeOperation, _ arena: MessageArena) {
@@ -482,6 +551,7 @@ extension VolumeOperation: @unsafe Packed {
         unsafe raw.automatic = automatic ? 1 : 0
         unsafe raw.source_id = arena.copy(sourceID)
         unsafe raw.target_id = arena.copy(targetID)
+        unsafe raw.planned_switch = arena.copy(plannedSwitch)
     }
 }
 
