@@ -61,9 +61,9 @@ void cnft_close(struct cnft *filter) {
     free(filter);
 }
 
-// What the kernel remembers of conversations: linux/netfilter/nfnetlink_conntrack.h.
+// Connection tracking: linux/netfilter/nfnetlink_conntrack.h.
 
-enum { most_conversations = 16384, tuple_room = 124 };
+enum { dump_room = 1 << 16, tuple_room = 124 };
 
 struct question {
     struct nlmsghdr head;
@@ -101,47 +101,58 @@ static const struct nlattr *within(const struct nlattr *whole, int type) {
     return whole ? part((const char *)whole + NLA_HDRLEN, whole->nla_len - NLA_HDRLEN, type) : NULL;
 }
 
-static int is(const struct nlattr *value, const void *wanted, size_t size) {
-    return value && value->nla_len == NLA_HDRLEN + size &&
-           memcmp((const char *)value + NLA_HDRLEN, wanted, size) == 0;
+static bool copy(const struct nlattr *attribute, void *value, size_t size) {
+    if (!attribute || attribute->nla_len != NLA_HDRLEN + size) return false;
+    memcpy(value, (const char *)attribute + NLA_HDRLEN, size);
+    return true;
 }
 
-// Notes the callers' side of each conversation with this address; 1 when the list is complete.
-static int sift(const char *bytes, size_t size, const uint8_t address[4], uint16_t port,
-                char (*tuples)[tuple_room], int *count) {
-    const uint8_t datagrams = IPPROTO_UDP;
-    const struct nlmsghdr *message = (const struct nlmsghdr *)bytes;
-    for (; NLMSG_OK(message, size); message = NLMSG_NEXT(message, size)) {
-        if (message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR) return 1;
-        size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
-        if (message->nlmsg_len < head || *count == most_conversations) continue;
-        const char *parts = (const char *)message + head;
-        const struct nlattr *caller = part(parts, message->nlmsg_len - head, CTA_TUPLE_ORIG);
-        const struct nlattr *served = part(parts, message->nlmsg_len - head, CTA_TUPLE_REPLY);
-        const struct nlattr *way = within(served, CTA_TUPLE_PROTO);
-        if (caller && caller->nla_len <= tuple_room && is(within(way, CTA_PROTO_NUM), &datagrams, 1) &&
-            is(within(way, CTA_PROTO_SRC_PORT), &port, 2) &&
-            is(within(within(served, CTA_TUPLE_IP), CTA_IP_V4_SRC), address, 4))
-            memcpy(tuples[(*count)++], caller, caller->nla_len);
+// Returns the tuple that identifies the entry, or NULL if that is no UDP flow.
+static const struct nlattr *read_flow(const struct nlmsghdr *message, struct cnft_flow *flow) {
+    size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
+    if (message->nlmsg_len < head) return NULL;
+    const char *parts = (const char *)message + head;
+    const struct nlattr *original = part(parts, message->nlmsg_len - head, CTA_TUPLE_ORIG);
+    const struct nlattr *reply = part(parts, message->nlmsg_len - head, CTA_TUPLE_REPLY);
+    uint8_t protocol;
+    struct cnft_flow raw;
+    if (!copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_NUM), &protocol, 1) || protocol != IPPROTO_UDP ||
+        !copy(within(within(original, CTA_TUPLE_IP), CTA_IP_V4_DST), &raw.destination, 4) ||
+        !copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_DST_PORT), &raw.destination_port, 2) ||
+        !copy(within(within(reply, CTA_TUPLE_IP), CTA_IP_V4_SRC), &raw.target, 4) ||
+        !copy(within(within(reply, CTA_TUPLE_PROTO), CTA_PROTO_SRC_PORT), &raw.target_port, 2))
+        return NULL;
+    *flow = (struct cnft_flow){
+        ntohl(raw.destination), ntohl(raw.target), ntohs(raw.destination_port), ntohs(raw.target_port)};
+    return original;
+}
+
+// Deletions have a socket of their own, so that their errors do not end the dump.
+static int sweep(int dump, int deletions, char *bytes, bool (*is_stale)(struct cnft_flow, const void *),
+                 const void *context) {
+    int count = 0;
+    for (ssize_t size; (size = recv(dump, bytes, dump_room, 0)) > 0;) {
+        const struct nlmsghdr *message = (const struct nlmsghdr *)bytes;
+        for (; NLMSG_OK(message, size); message = NLMSG_NEXT(message, size)) {
+            if (message->nlmsg_type == NLMSG_DONE) return count;
+            if (message->nlmsg_type == NLMSG_ERROR) return -1;
+            struct cnft_flow flow;
+            const struct nlattr *tuple = read_flow(message, &flow);
+            if (tuple && is_stale(flow, context) && ask(deletions, IPCTNL_MSG_CT_DELETE, 0, tuple) == 0) count++;
+        }
     }
-    return 0;
+    return -1;
 }
 
-int cnft_forget(const uint8_t address[4], uint16_t port) {
-    int line = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
-    char(*tuples)[tuple_room] = calloc(most_conversations, tuple_room);
-    char *bytes = malloc(1 << 16);
+int cnft_forget(bool (*is_stale)(struct cnft_flow flow, const void *context), const void *context) {
+    int dump = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    int deletions = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    char *bytes = malloc(dump_room);
     int count = -1;
-    if (line >= 0 && tuples && bytes && ask(line, IPCTNL_MSG_CT_GET, NLM_F_DUMP, NULL) == 0) {
-        ssize_t size;
-        count = 0;
-        while ((size = recv(line, bytes, 1 << 16, 0)) > 0 &&
-               !sift(bytes, (size_t)size, address, htons(port), tuples, &count)) {}
-        for (int i = 0; i < count; i++)
-            ask(line, IPCTNL_MSG_CT_DELETE, 0, (const struct nlattr *)tuples[i]);
-    }
+    if (dump >= 0 && deletions >= 0 && bytes && ask(dump, IPCTNL_MSG_CT_GET, NLM_F_DUMP, NULL) == 0)
+        count = sweep(dump, deletions, bytes, is_stale, context);
     free(bytes);
-    free(tuples);
-    if (line >= 0) close(line);
+    if (deletions >= 0) close(deletions);
+    if (dump >= 0) close(dump);
     return count;
 }

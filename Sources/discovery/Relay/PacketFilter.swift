@@ -26,10 +26,22 @@ package final class PacketFilter {
             }, then: {})
     }
 
-    /// Whoever has sent datagrams to this address of version 4 is a new caller with his next.
+    /// One end of a UDP flow over IPv4.
+    package typealias FlowEnd = (address: UInt32, port: UInt16)
+    /// Takes where a flow's sender sends, and where the kernel delivers that.
+    package typealias FlowTest = @Sendable (_ destination: FlowEnd, _ target: FlowEnd) -> Bool
+
+    /// Deletes tracked UDP flows, so that the rules decide again about their next datagram.
+    package func forget(where isStale: @escaping FlowTest, then: @escaping (_ isDone: Bool) -> Void)
+    {
+        worker.perform({ _ in FlowSweep(isStale).run() }, then: then)
+    }
+
+    /// Deletes the UDP flows that are delivered to this IPv4 address.
     package func forget(_ address: SocketAddress) {
         guard address.octets.count == 4 else { return }
-        worker.perform({ _ in unsafe _ = cnft_forget(address.octets, address.port) }, then: {})
+        let gone = (address.octets.reduce(UInt32(0)) { $0 << 8 | UInt32($1) }, address.port)
+        forget(where: { $1 == gone }, then: { _ in })
     }
 
     /// Whether addresses 127.0.0.0/8 may leave this machine and be answered; nil when it cannot be known.
@@ -51,6 +63,24 @@ package final class PacketFilter {
     }
 
     package static let setting = "/proc/sys/net/ipv4/conf/all/route_localnet"
+}
+
+/// Carries a closure through the C callback.
+private final class FlowSweep {
+    private let isStale: PacketFilter.FlowTest
+
+    init(_ isStale: @escaping PacketFilter.FlowTest) { self.isStale = isStale }
+
+    func run() -> Bool {
+        defer { withExtendedLifetime(self) {} }
+        let count = unsafe cnft_forget(
+            { flow, context in
+                let sweep = unsafe Unmanaged<FlowSweep>.fromOpaque(context!).takeUnretainedValue()
+                return sweep.isStale(
+                    (flow.destination, flow.destination_port), (flow.target, flow.target_port))
+            }, Unmanaged.passUnretained(self).toOpaque())
+        return count >= 0
+    }
 }
 
 /// Lives on the thread.

@@ -3,6 +3,7 @@
 #ifndef CNFT_H
 #define CNFT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct cnft;
@@ -17,7 +18,13 @@ int cnft_run(struct cnft *filter, const char *commands);
 const char *cnft_complaint(struct cnft *filter);
 void cnft_close(struct cnft *filter);
 
-// The kernel forgets whose datagrams it sends to this address (four bytes) and port. Their number, or -1.
-int cnft_forget(const uint8_t address[4], uint16_t port);
+// A tracked flow of UDP over IPv4, in host byte order: where its sender sends, and where the kernel delivers.
+struct cnft_flow {
+    uint32_t destination, target;
+    uint16_t destination_port, target_port;
+};
+
+// Deletes the flows that `is_stale` chooses. Returns their number, or -1.
+int cnft_forget(bool (*is_stale)(struct cnft_flow flow, const void *context), const void *context);
 
 #endif
