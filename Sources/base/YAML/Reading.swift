@@ -136,15 +136,17 @@ private struct TreeBuilder {
             try add(value, 1 + event.text.utf8.count / Limits.bytesPerNode, event.anchor)
         case CYAML_ALIAS:
             guard let known = event.anchor.flatMap({ anchors[$0] }) else {
-                throw fault(event, "'*\(event.anchor ?? "")' is an unknown alias")
+                throw fault(event, "'*\(event.anchor ?? "")' is an unknown alias", .unknownAlias)
             }
             try add(known.value, known.weight, nil)
         default: break
         }
     }
 
-    private func fault(_ event: Event, _ message: String) -> YAML.Fault {
-        YAML.Fault(line: event.line, message: message)
+    private func fault(_ event: Event, _ message: String, _ kind: YAML.Fault.Kind = .other)
+        -> YAML.Fault
+    {
+        YAML.Fault(line: event.line, message: message, kind: kind)
     }
 
     private func checkTag(_ event: Event) throws(YAML.Fault) {
@@ -152,7 +154,7 @@ private struct TreeBuilder {
             event.kind == CYAML_SCALAR ? "str" : event.kind == CYAML_MAP ? "map" : "seq"
         guard let tag = event.tag, tag != "!", tag != "tag:yaml.org,2002:\(kind)" else { return }
         if event.kind == CYAML_SCALAR, TreeBuilder.plainTags.contains(tag) { return }
-        throw fault(event, "the tag '\(tag)' is not supported; remove it")
+        throw fault(event, "the tag '\(tag)' is not supported; remove it", .unknownTag)
     }
 
     private mutating func add(

@@ -33,8 +33,11 @@ package struct YAML: Equatable, Sendable {
     }
 
     package struct Fault: Error, Equatable, Sendable, CustomStringConvertible {
+        package enum Kind: Sendable { case unknownAlias, unknownTag, other }
+
         package var line: Int
         package var message: String
+        package var kind = Kind.other
 
         package var description: String { "line \(line): \(message)" }
     }

@@ -32,6 +32,8 @@ package struct ConfigFile: Equatable, Sendable {
         package var file: String
         package var line: Int
         package var message: String
+        /// The key, if the fault is that it is set twice.
+        package var repeatedKey: String?
 
         package init(file: String, line: Int, message: String) {
             self.file = file
@@ -199,7 +201,9 @@ package struct ConfigFile: Equatable, Sendable {
             throw fault(entry.line, "unknown key '\(entry.key)'\(hint)")
         }
         guard !key.repeats, let other = self[entry.key] else { return }
-        throw fault(entry.line, "'\(entry.key)' is already set in line \(other.line)")
+        var repeated = fault(entry.line, "'\(entry.key)' is already set in line \(other.line)")
+        repeated.repeatedKey = entry.key
+        throw repeated
     }
 
     // MARK: Values

@@ -210,7 +210,7 @@ package final class Client {
         case .expired:
             operation.isInDoubt = operation.isInDoubt || mayHaveHappened
             expire(operation)
-        case .lost(let why), .notSent(let why), .notProcessed(let why):
+        case .lost(let why), .notSent(let why, _), .notProcessed(let why):
             operation.end(.failure(.lost(address, why)), address)
         }
     }
@@ -229,16 +229,20 @@ package final class Client {
             operation.pauses += 1
             operation.target = nil
         }
-        if case .notSent(let why) = failure, isUnreachable(operation, address, why) { return }
+        if case .notSent(let why, let obstacle) = failure,
+            isUnreachable(operation, .init(address, why, obstacle))
+        {
+            return
+        }
         operation.onRetry?(failure)
         attempt(operation)
     }
 
     /// Whether every endpoint was tried as often as the retry policy allows.
-    private func isUnreachable(_ operation: RetriedCall, _ address: Address, _ why: String) -> Bool
-    {
+    private func isUnreachable(_ operation: RetriedCall, _ last: ClientFailure.Unreached) -> Bool {
+        let (address, why) = (last.address, last.why)
         operation.unreached.removeAll { $0.address == address }
-        operation.unreached.append(.init(address, why))
+        operation.unreached.append(last)
         operation.unreachedCount += 1
         // A member that is only slow is not unreachable: the call's timeout ends the wait for it.
         if channels[address]?.isGreeting == true, operation.mayOutwaitHandshake {
@@ -351,7 +355,9 @@ extension AttemptFailure {
         case .deadline:
             self = failure.mayHaveRun ? .expired(failure.message) : .notSent(failure.message)
         case .disconnected:
-            self = failure.mayHaveRun ? .lost(failure.message) : .notSent(failure.message)
+            self =
+                failure.mayHaveRun
+                ? .lost(failure.message) : .notSent(failure.message, failure.obstacle)
         case .notSent: self = .notSent(failure.message)
         case .answered where !failure.mayHaveRun && failure.code == .shuttingDown:
             self = .notProcessed(failure.message)
@@ -360,7 +366,8 @@ extension AttemptFailure {
                 WireError(
                     code: failure.code, message: failure.message, leaderID: failure.leaderID,
                     leaderAddress: failure.leaderAddress,
-                    retryAfterMs: failure.retryAfterMilliseconds, revision: failure.revision))
+                    retryAfterMs: failure.retryAfterMilliseconds, revision: failure.revision,
+                    sizeLimit: failure.sizeLimit))
         }
     }
 
@@ -368,7 +375,7 @@ extension AttemptFailure {
     package var message: String {
         switch self {
         case .refused(let error): error.message
-        case .notSent(let why), .notProcessed(let why), .lost(let why), .expired(let why),
+        case .notSent(let why, _), .notProcessed(let why), .lost(let why), .expired(let why),
             .badAnswer(let why):
             why
         }

@@ -1,5 +1,6 @@
 package import Base
 package import EventLoop
+package import RPC
 package import Wire
 
 /// How a call can end without its answer; one case per way to react.
@@ -25,10 +26,12 @@ package enum ClientFailure: Error, Equatable, Sendable {
     package struct Unreached: Equatable, Sendable {
         package var address: Address
         package var why: String
+        let obstacle: ConnectObstacle?
 
-        package init(_ address: Address, _ why: String) {
+        package init(_ address: Address, _ why: String, _ obstacle: ConnectObstacle? = nil) {
             self.address = address
             self.why = why
+            self.obstacle = obstacle
         }
 
         /// Why, without saying again who.
@@ -44,6 +47,15 @@ extension ClientFailure {
     package var code: ErrorCode? {
         guard case .refused(let error, _) = self else { return nil }
         return error.code
+    }
+
+    package var requiresTLS: Bool { isUnreachable(.requiresTLS) }
+    package var isConnectionRefused: Bool { isUnreachable(.refused) }
+    package var isConnectionDenied: Bool { isUnreachable(.notPermitted) }
+
+    private func isUnreachable(_ obstacle: ConnectObstacle) -> Bool {
+        guard case .unreachable(let tried) = self else { return false }
+        return tried.contains { $0.obstacle == obstacle }
     }
 
     /// Whether a write that failed like this might be in force all the same.

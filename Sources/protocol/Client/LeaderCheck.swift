@@ -164,7 +164,9 @@ final class LeaderCheck {
             let isLoginRefused =
                 failure.cause == .answered
                 && [.unauthenticated, .notPermitted, .invalidArgument].contains(failure.code)
-            let reason = isLoginRefused ? AttemptFailure(failure) : .notSent(failure.message)
+            let reason =
+                isLoginRefused
+                ? AttemptFailure(failure) : .notSent(failure.message, failure.obstacle)
             for operation in finish(member, isUsable: false) where !operation.isOver {
                 client.failed(operation, member.channel.address, reason)
             }

@@ -52,8 +52,7 @@ final class LocalFailover {
             return onVerified()
         }
         // The member logs each plaintext connection that it rejects.
-        let isFinal = failure.message.contains("requires TLS")
-        nextVerification = isFinal ? .never : client.loop.now + backoff
+        nextVerification = failure.requiresTLS ? .never : client.loop.now + backoff
         backoff = min(Instant.Span(nanoseconds: 2 * backoff.nanoseconds), Limits.longestLocalProbe)
     }
 

@@ -150,7 +150,7 @@ extension ClientFailure {
             self = .timedOut(span, because: nil, mayHaveHappened: failure.mayHaveRun)
         case .disconnected where failure.mayHaveRun: self = .lost(address, failure.message)
         case .disconnected, .notSent:
-            self = .unreachable([Unreached(address, failure.message)])
+            self = .unreachable([Unreached(address, failure.message, failure.obstacle)])
         }
     }
 }

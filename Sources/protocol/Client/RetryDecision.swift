@@ -1,4 +1,5 @@
 package import Base
+package import RPC
 package import Wire
 
 /// What a call does to the store, as far as repeating it matters.
@@ -16,7 +17,7 @@ package enum AttemptFailure: Equatable, Sendable {
     /// The store returned an error.
     case refused(WireError)
     /// The request was not sent: connecting failed, or the connection broke first.
-    case notSent(String)
+    case notSent(String, ConnectObstacle? = nil)
     /// The member sent GOAWAY, and did not process this call.
     case notProcessed(String)
     /// The connection broke after the call was sent.

@@ -26,6 +26,10 @@ package struct CallFailure: Error, Equatable, Sendable, CustomStringConvertible 
     package var retryAfterMilliseconds: UInt32 = 0
     /// With COMPACTED and FUTURE_REVISION.
     package var revision: Int64 = 0
+    /// With INVALID_ARGUMENT, if the request is too large.
+    package var sizeLimit: UInt32 = 0
+    /// With `disconnected`.
+    package var obstacle: ConnectObstacle?
 
     package init(_ cause: Cause, _ code: ErrorCode, _ message: String, mayHaveRun: Bool) {
         self.cause = cause
@@ -42,6 +46,7 @@ package struct CallFailure: Error, Equatable, Sendable, CustomStringConvertible 
         leaderAddress = error.leaderAddress
         retryAfterMilliseconds = error.retryAfterMs
         revision = error.revision
+        sizeLimit = error.sizeLimit
     }
 
     package var description: String { message }

@@ -300,8 +300,10 @@ package final class Channel {
     }
 
     private func disconnected(_ words: String, mayHaveRun: Bool) -> CallFailure {
-        CallFailure(
+        var failure = CallFailure(
             .disconnected, mayHaveRun ? .outcomeUnknown : .noLeader, words, mayHaveRun: mayHaveRun)
+        failure.obstacle = dialer.obstacle
+        return failure
     }
 
     // MARK: What callers do

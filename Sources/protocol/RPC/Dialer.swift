@@ -26,6 +26,8 @@ package final class Dialer {
     private var backoff: Backoff
     private var state = State.idle
     private var timer: Timer?
+    /// Of the failure that `onDown` last reported, until the next attempt begins.
+    private(set) var obstacle: ConnectObstacle?
     /// Connected and greeted. The owner sets callbacks, all but `onReady` and `onClose`.
     package var onUp: ((Connection, Hello) -> Void)?
     /// It is lost, or an attempt failed; the words say why. Another attempt follows after a pause.
@@ -96,6 +98,7 @@ package final class Dialer {
 
     private func dial() {
         timer?.stop()
+        obstacle = nil
         let cancel = transport.connect(on: loop, to: address, limit: settings.connect) {
             self.connected($0)
         }
@@ -105,7 +108,9 @@ package final class Dialer {
     private func connected(_ outcome: Result<EventLoop.Stream, TransportFailure>) {
         guard case .dialling = state else { return }
         switch outcome {
-        case .failure(let failure): down(nil, failure.message)
+        case .failure(let failure):
+            obstacle = failure.obstacle
+            down(nil, failure.message)
         case .success(let stream): greet(Connection(stream, .caller, settings, security))
         }
     }
@@ -123,7 +128,13 @@ package final class Dialer {
     private func lost(_ connection: Connection, _ reason: Connection.CloseReason) {
         switch state {
         case .stopped, .idle, .pausing, .dialling: return
-        case .greeting: return down(connection, "cannot connect to \(address): \(reason)")
+        case .greeting:
+            // Only a TLS listener sends this code in place of its Hello.
+            if security == nil, case .parted(let failure) = reason, failure.code == .unauthenticated
+            {
+                obstacle = .requiresTLS
+            }
+            return down(connection, "cannot connect to \(address): \(reason)")
         case .up(_, let since):
             if loop.now.since(since) >= Limits.settled { backoff.reset() }
         }

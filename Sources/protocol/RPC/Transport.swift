@@ -6,8 +6,28 @@ package import TLS
 package struct TransportFailure: Error, Equatable, Sendable {
     /// Human-readable, with the address.
     package var message: String
+    package var obstacle: ConnectObstacle?
 
-    package init(_ message: String) { self.message = message }
+    package init(_ message: String, _ obstacle: ConnectObstacle? = nil) {
+        (self.message, self.obstacle) = (message, obstacle)
+    }
+}
+
+/// The causes of a failed connection attempt that callers react to.
+package enum ConnectObstacle: Equatable, Sendable {
+    /// The host is up, and nothing listens at the address.
+    case refused
+    case notPermitted
+    /// The caller has spoken plain text to a TLS listener.
+    case requiresTLS
+
+    init?(_ failure: LoopFailure) {
+        switch failure.reason {
+        case .refused: self = .refused
+        case .notPermitted: self = .notPermitted
+        default: return nil
+        }
+    }
 }
 
 /// Opens the byte streams on which a caller speaks TLS and the protocol.
@@ -31,7 +51,7 @@ package struct DirectTransport: Transport {
         then: @escaping (Result<EventLoop.Stream, TransportFailure>) -> Void
     ) -> () -> Void {
         let attempt = Connect.start(on: loop, to: address, limit: limit) { outcome in
-            then(outcome.mapError { TransportFailure($0.description) })
+            then(outcome.mapError { TransportFailure($0.description, ConnectObstacle($0)) })
         }
         return { attempt.cancel() }
     }

@@ -199,7 +199,9 @@ enum Request {
                 if error.error.code == .valueTooLarge { throw error }
             }
         }
-        throw .invalid("request is too large: \(body.count) bytes, the limit is \(Limits.request)")
+        let message = "request is too large: \(body.count) bytes, the limit is \(Limits.request)"
+        throw RequestError(
+            WireError(code: .invalidArgument, message: message, sizeLimit: UInt32(Limits.request)))
     }
 
     static func check(put body: Bytes) throws(RequestError) {
