@@ -89,7 +89,7 @@ struct  Martlet__Health__ProblemRecord
    * The hashes of the last causes that the webhook has been told of.
    */
   size_t n_announced_causes;
-  uint64_t *announced_causes;
+  int64_t *announced_causes;
   /*
    * Since when it has been absent, if it is kept open because it keeps returning; otherwise 0.
    */
@@ -110,7 +110,7 @@ struct  Martlet__Health__OutageRecord
    * The oldest comes first.
    */
   size_t n_beginnings;
-  uint64_t *beginnings;
+  int64_t *beginnings;
   /*
    * The last outage has not ended.
    */

@@ -100,7 +100,7 @@ package struct ProblemRecord: WireMessage {
     /// The hash of the URL that has been told of its beginning; 0 if none has.
     package var announcedTo: UInt64
     /// The hashes of the last causes that the webhook has been told of.
-    package var announcedCauses: [UInt64]
+    package var announcedCauses: [Int64]
     /// Since when it has been absent, if it is kept open because it keeps returning; otherwise 0.
     package var absentSince: UInt64
 
@@ -116,7 +116,7 @@ package struct ProblemRecord: WireMessage {
         since: UInt64 = 0,
         ended: UInt64 = 0,
         announcedTo: UInt64 = 0,
-        announcedCauses: [UInt64] = [],
+        announcedCauses: [Int64] = [],
         absentSince: UInt64 = 0
     ) {
         self.kind = kind
@@ -183,13 +183,13 @@ extension ProblemRecord: @unsafe Packed {
 /// The recent times that a machine went offline without a drain or a coordinated reboot.
 package struct OutageRecord: WireMessage {
     /// The oldest comes first.
-    package var beginnings: [UInt64]
+    package var beginnings: [Int64]
     /// The last outage has not ended.
     package var isOffline: Bool
 
     package init() { self.init(beginnings: []) }
 
-    package init(beginnings: [UInt64] = [], isOffline: Bool = false) {
+    package init(beginnings: [Int64] = [], isOffline: Bool = false) {
         self.beginnings = beginnings
         self.isOffline = isOffline
     }
