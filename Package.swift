@@ -203,7 +203,8 @@ let package = Package(
                 "ClusterModel", "Timeline", "UnitFiles", "Client", "Daemon", "EventLoop", "TLS",
                 "YAML", "Wire", "Base",
             ]),
-        library("cluster/Placement", ["UnitFiles", "Base"]),
+        library("cluster/Readiness", ["Base"]),
+        library("cluster/Placement", ["Readiness", "UnitFiles", "Base"]),
         library(
             "cluster/Records",
             ["ClusterModel", "Placement", "UnitFiles", "Volumes", "Wire", "Base"]),
@@ -218,18 +219,21 @@ let package = Package(
         library(
             "cluster/Plans",
             [
+                "Readiness",
                 "IngressModel", "NetworkModel", "Offers", "ClusterModel", "Placement", "Records",
                 "UnitFiles", "Volumes", "Wire", "Base",
             ]),
         library(
             "cluster/VolumeControl",
             [
+                "Readiness",
                 "Problems", "Records", "Placement", "ClusterModel", "Volumes", "Containers",
                 "UnitFiles", "Wire", "Base",
             ]),
         library(
             "cluster/RolloutEngine",
             [
+                "Readiness",
                 "VolumeControl", "Volumes",
                 "NetworkModel",
                 "ClusterModel", "Problems", "Placement", "Records", "Plans", "ReleaseBundle",
@@ -238,6 +242,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
+                "Readiness",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -608,7 +613,7 @@ let package = Package(
                 "UnitFiles", "Wire", "Base",
             ]),
         tests("VolumeFilesTests", ["VolumeFiles", "Daemon", "EventLoop", "Wire", "Base"]),
-        tests("PlacementTests", ["Placement", "UnitFiles", "Base"]),
+        tests("PlacementTests", ["Placement", "Readiness", "UnitFiles", "Base"]),
         tests(
             "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),
         tests(

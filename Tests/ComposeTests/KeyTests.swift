@@ -97,6 +97,29 @@ import UnitFiles
         ),
     ]
 
+    /// Without `[X-Lifecycle]`, a unit is as release 0.2 wrote it.
+    @Test(arguments: [
+        ("restart: always", "move never", "move never"),
+        ("deploy: {replicas: 2}", "copy never", "copy never"),
+        ("x-martlet: {domains: [a.org]}", "copy never", "copy never"),
+        ("deploy: {update_config: {order: start-first}}", "copy never", "move never"),
+        (
+            "deploy: {replicas: 2, update_config: {order: stop-first}}, x-martlet: {domains: [a.org]}",
+            "move never", "move never"
+        ),
+        ("command: seed", "move onSuccess", "move onSuccess"),
+        ("restart: 'no'", "inPlace onExit", "move onSuccess"),
+        ("x-martlet: {overlap: true, ends: on-success}", "copy onSuccess", "move never"),
+    ])
+    func aServiceSaysWhatItIs(keys: String, stated: String, inferred: String) throws {
+        let unit = try Converted(web: keys).unit()
+        let released = unit.text.split(separator: "\n\n").filter { !$0.hasPrefix("[X-Lifecycle]") }
+        let found = [unit.text, released.joined(separator: "\n\n")].map {
+            UnitSpec($0, of: unit.name).lifecycle
+        }
+        #expect(found.map { "\($0.trial) \($0.ending)" } == [stated, inferred])
+    }
+
     @Test(arguments: settings) func aKeyBecomesSettings(keys: String, lines: String) throws {
         try Converted(web: keys).expect(lines)
     }

@@ -12,6 +12,7 @@ enum Layers {
         "Base", "StoreWire", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog",
         "KeysAPI",
         "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
+        "Readiness",
         "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Compose", "Store", "RPC", "Client",
         "Passwords",
         "Simulation", "ClusterSimulation", "KeyImport",

@@ -1,5 +1,6 @@
 import Base
 import Placement
+import Readiness
 import Testing
 import UnitFiles
 
@@ -107,10 +108,10 @@ struct ControllerHarness {
 
     /// Plans until only waiting is left, allowing for the time that an instance must stay healthy.
     mutating func settle() throws {
-        var end = now + max(UpdatePolicy().healthy, Limits.successor)
+        var end = now + max(UpdatePolicy().healthy, ReadinessTerms.drain.steady)
         for _ in 0..<100 {
             if try turn() > 0 {
-                end = now + max(UpdatePolicy().healthy, Limits.successor)
+                end = now + max(UpdatePolicy().healthy, ReadinessTerms.drain.steady)
             } else if controller.due <= end {
                 now = max(now, controller.due)
             } else {

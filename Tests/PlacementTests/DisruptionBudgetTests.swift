@@ -1,5 +1,6 @@
 import Base
 import Placement
+import Readiness
 import Testing
 import UnitFiles
 
@@ -102,7 +103,7 @@ import UnitFiles
         harness.placement.heard(try UnitName("a"), on: "m2", .up, version: 2)
         #expect(harness.placement.plan(at: harness.now) == [])
         #expect(
-            harness.placement.plan(at: harness.now + Limits.successor) == [
+            harness.placement.plan(at: harness.now + ReadinessTerms.drain.steady) == [
                 .release("a.service", from: "m1")
             ])
     }

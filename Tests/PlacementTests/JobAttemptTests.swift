@@ -15,7 +15,7 @@ import UnitFiles
             try UnitName("job.service"), on: "m1", .hopeless, version: version,
             reason: String(repeating: "x", count: 5_000))
         try cluster.settle()
-        #expect(cluster.controller.failureReasons.isEmpty)
+        #expect(cluster.controller.failures.isEmpty)
         try cluster.changeLeader()
         try cluster.settle()
         let reason = String(repeating: "x", count: Limits.reasonLength) + "..."

@@ -1,5 +1,6 @@
 import Base
 import Placement
+import Readiness
 import Testing
 import UnitFiles
 
@@ -178,7 +179,7 @@ struct PlacementHarness {
         harness.placement.heard(try UnitName("a"), on: second, .up, version: 1)
         #expect(harness.placement.plan(at: harness.now) == [])
         #expect(
-            harness.placement.plan(at: harness.now + Limits.successor) == [
+            harness.placement.plan(at: harness.now + ReadinessTerms.drain.steady) == [
                 .release("a.service", from: first)
             ])
     }

@@ -35,6 +35,21 @@ import Wire
         #expect(forced.outcome(in: view) == .drained)
     }
 
+    @Test mutating func aDrainEndsWhenWhatStoppedFirstHasComeUp() throws {
+        view.store("a.service", service + "[X-Lifecycle]\nOverlap=no\n")
+        view.place("a.service", active)
+        var drain = try Drain("m1", view, hasDeadline: false)
+        view.place("a.service", nil)
+        for second in [0, 10, 20, 25] as [UInt64] {
+            #expect(drain.outcome(in: view) == .starting("a.service", reason: nil))
+            view.place(
+                "a.service", on: "m2",
+                UnitReport(active: "active", crashLoopSince: second < 20 ? 1 : 0))
+            drain.observe(view, at: .zero + .seconds(second))
+        }
+        #expect(drain.outcome(in: view) == .drained)
+    }
+
     @Test mutating func aDrainThatWouldLoseDataIsRefused() {
         view.store("db.service", service + "[X-Martlet]\nSticky=yes\n")
         view.place("db.service", active)

@@ -58,8 +58,10 @@ import Wire
     }
 
     @Test mutating func aServicesOnlyUnitGetsNoSecondCopy() throws {
-        for (name, unit) in [("cache", "cache.service"), ("web@", "web@1.service")] {
-            cluster.run("\(name).service", on: ["m1"])
+        for (name, unit) in [
+            ("cache", "cache.service"), ("one@", "one@1.service"), ("web@", "web@1.service"),
+        ] {
+            cluster.run("\(name).service", on: name == "web@" ? ["m1", "m2"] : ["m1"])
             let service = String(name.prefix { $0 != "@" })
             var instance = Instance(service: service)
             (instance.machine, instance.unit, instance.condition) = ("m1", unit, .healthy)

@@ -49,6 +49,19 @@ import Wire
         #expect(cluster.rollout.trials == [trial])
     }
 
+    @Test mutating func aSingleUnitMovesForItsTrialAndIsNotTriedTwice() throws {
+        cluster.run("one.service", "[X-Lifecycle]\nOverlap=no", on: ["m3"])
+        #expect(
+            cluster.plan().warnings.contains {
+                $0.hasPrefix("'one.service' is down while it moves")
+            })
+        try rebootCanary()
+        #expect(cluster.rollout.trials.map(\.unit) == ["one.service", trial.unit])
+        cluster.view.bans["one.service"] = BanRecord(machines: ["w"])
+        cluster.advance()
+        #expect(cluster.rollout.rollingBack && cluster.rollout.suspect?.unit == "one.service")
+    }
+
     @Test mutating func aFailedTrialRollsTheCanaryBack() throws {
         try failTrial()
         #expect(

@@ -57,6 +57,12 @@ struct AgentHarness {
         )
     }
 
+    /// Only the saved assignments are left.
+    mutating func reboot() {
+        (files, markers, states, published) = ([:], [], [:], [:])
+        restart()
+    }
+
     static func pair(_ unit: String, _ assignment: Assignment) -> KeyValue {
         KeyValue(key: prefix + Array(unit.utf8), value: assignment.encoded)
     }
@@ -171,7 +177,7 @@ struct AgentHarness {
         case .enqueue(let job):
             lastJobs[job.unit] = job
             jobs.append("\(job.kind) \(job.unit)")
-        case .disconnect, .resetFailed: break
+        case .disconnect, .resetFailed, .readExit: break
         }
         return nil
     }

@@ -128,7 +128,9 @@ private func unitSpec(
     /// The CLI replaces the documented form of `File=`; see `FileMountTests`.
     @Test(arguments: SchedulingOption.all.filter { $0.name != "File" })
     func theParserMatchesTheTable(option: SchedulingOption) throws {
-        let (unit, head) = ("shop:web@.service", "[Service]\nStateDirectory=web\n[X-Martlet]\n")
+        let (unit, head) = (
+            "shop:web@.service", "[Container]\nVolume=web:/a\n[\(option.section)]\n"
+        )
         let plain = try unitSpec(head, unit).0
         for name in [option.name, option.legacyName].compactMap({ $0 }) {
             let (parsed, faults) = try unitSpec("\(head)\(name)=\(option.example)", unit)

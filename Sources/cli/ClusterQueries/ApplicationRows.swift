@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import CommandBase
 internal import EventLoop
 package import Problems
@@ -15,8 +16,9 @@ extension Application {
             let name = image.prefix { $0 != "@" }
             return String(image.prefix(name.count + Application.digestLength))
         }
+        let code = state == UnitCondition.exited.rawValue ? exitCode.map { " (\($0))" } : nil
         return [
-            shown ?? "-", state, "\(healthy)/\(desired)", "\(restarts)",
+            shown ?? "-", state + (code ?? ""), "\(healthy)/\(desired)", "\(restarts)",
             age.map { Formatting.time(seconds: $0) } ?? "-",
             update.map { "update: \($0)" } ?? job?.summary ?? "",
         ]

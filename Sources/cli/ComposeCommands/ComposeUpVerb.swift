@@ -27,7 +27,8 @@ package struct ComposeUpVerb: Verb {
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
-    @Argument(help: "Deploy only these services and their dependencies.")
+    @Argument(
+        help: "Deploy only these services and their dependencies. One that has ended runs again.")
     package var services: [String] = []
     @Flag(help: "Print the changes without making them. Nothing is built.")
     package var dryRun = false
@@ -71,9 +72,23 @@ package struct ComposeUpVerb: Verb {
             return
         }
         if plan.record.isActive { try client.follow(plan.record) }
+        if !services.isEmpty { try showExits(client, session) }
         let domains = try DomainWait(client).run()
         session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
+    }
+
+    private func showExits(_ client: ProjectClient, _ session: CommandContext) throws(CommandError)
+    {
+        let view = try client.read()
+        for service in try client.services(services, in: view) {
+            guard view.currentRun(of: service.unit)?.isScheduled == false,
+                let code = view.jobResults(of: service.unit).first?.exitCode
+            else { continue }
+            session.note(
+                "'\(service.name)' exited with code \(code). For its output, run "
+                    + "'martlet compose logs \(service.name)'")
+        }
     }
 
     private func confirm(_ plan: DeploymentPlan, _ session: CommandContext) throws(CommandError) {

@@ -16,6 +16,7 @@ struct DeploymentDraft {
     private let client: ProjectClient
     /// The services to deploy.
     private var selected: Set<String>
+    private let named: Set<String>
     private var secrets: [(name: String, value: [UInt8])] = []
     private var images: [String: String] = [:]
 
@@ -26,6 +27,7 @@ struct DeploymentDraft {
     {
         (self.project, self.client) = (project, client)
         selected = Set(services.isEmpty ? project.services : services)
+        named = Set(services)
         for secret in project.secrets {
             let value = try reporting(client.session) { () throws(ComposeError) in
                 try project.content(of: secret)
@@ -83,6 +85,7 @@ struct DeploymentDraft {
         request.services = units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
+        request.named = named
         request.select(selected)
         selected = Set(request.services.map(\.name))
         let plan = try planned { () throws(PlanRefusal) in

@@ -10,6 +10,8 @@ package struct JobResult {
     package let state: ClusterView.JobState
     /// Empty if it succeeded, or if the machine gave no reason.
     package let reason: String
+    /// Nil if it has failed without one, or under an older scheduler.
+    package let exitCode: Int32?
 
     /// Such as "failed on 'm1': a dependency failed".
     package var summary: String {
@@ -51,7 +53,22 @@ extension ClusterView {
         return isScheduled || record.version == version ? (record, isScheduled) : nil
     }
 
-    /// Nil unless the unit is a job whose latest run, with its current file, is over.
+    /// Whether this unit or instance is a service with `Ends=` that has ended with its current file.
+    package func hasEnded(_ unit: String) -> Bool { endState(of: unit) != nil }
+
+    /// How it has ended; nil unless it `hasEnded`.
+    package func endState(of unit: String) -> JobState? {
+        guard !jobs.isEmpty else { return nil }
+        let owner = owner(of: unit)
+        guard jobs[owner]?.isService == true, let record = currentRun(of: owner)?.record,
+            let number = owner == unit
+                ? 1 : UnitName(exactly: unit)?.instance.flatMap({ Int64($0) }),
+            number <= record.through || record.beyond.contains(number)
+        else { return nil }
+        return record.failed.contains(number) ? .failed : .succeeded
+    }
+
+    /// Nil unless the unit is a job or has `Ends=`, and its latest run with its current file is over.
     package func jobState(of unit: String) -> JobState? {
         guard let (record, isScheduled) = currentRun(of: unit), record.ended != 0 else {
             return nil
@@ -71,7 +88,9 @@ extension ClusterView {
                 unit: (job.isTemplate ? job.instance(Int(attempt.instance)) : job).description,
                 machine: attempt.machine,
                 state: record.failed.contains(attempt.instance) ? .failed : .succeeded,
-                reason: attempt.reason)
+                reason: attempt.reason,
+                exitCode: attempt.exitCode == 0 && record.failed.contains(attempt.instance)
+                    ? nil : attempt.exitCode)
         }.filter { job == name || $0.unit == unit }
         return results.filter { $0.state == .failed } + results.filter { $0.state != .failed }
     }

@@ -28,6 +28,17 @@ extension ClusterView {
         }
     }
 
+    /// Whether the unit is assigned nowhere, and an online machine has yet to stop it. A client
+    /// that may not read assignments sees only the report.
+    package func isStopping(_ unit: String) -> Bool {
+        let places = (locations[unit] ?? []).filter { machines[$0.machine] != nil }
+        return !places.isEmpty
+            && places.allSatisfy { place in
+                place.assignment.map { $0.target == .gone }
+                    ?? (place.report?.active == "deactivating")
+            }
+    }
+
     /// `units`, and the jobs that have finished.
     package var listedUnits: [String] {
         unsortedUnits.union(jobs.keys.filter { jobState(of: $0) != nil }).sorted()
@@ -90,6 +101,13 @@ extension UnitWish {
     /// The number of instances of a template: from `martlet unit scale`, or else from `Count=`.
     package func instanceCount(_ spec: UnitSpec) -> Int? { count > 0 ? Int(count) : spec.count }
 
+    /// What the unit is, at its present number of instances.
+    package func lifecycle(_ spec: UnitSpec) -> Lifecycle {
+        var scaled = spec
+        scaled.count = instanceCount(spec)
+        return scaled.lifecycle
+    }
+
     /// Whether `instance` is one of those that this template's count covers.
     package func covers(_ instance: UnitName) -> Bool {
         guard let template = instance.template, let number = instance.instance.flatMap({ Int($0) })
@@ -118,9 +136,4 @@ extension UnitReport {
 
     /// Its process has exited, and `Restart=` is going to start it again.
     package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
-
-    /// It is active, and has passed its health checks if it has any.
-    package var passesChecks: Bool {
-        active == "active" && health != .unproven && health != .unwell
-    }
 }

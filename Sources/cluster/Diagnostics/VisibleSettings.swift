@@ -26,7 +26,7 @@ package enum VisibleSettings {
         RemainAfterExit TimeoutStartSec TimeoutStopSec User Group DynamicUser StateDirectory \
         MemoryMax CPUQuota Image Volume Network PublishPort MachineID MachineOf MachineMetadata \
         Global Replaces Count Ports CPU Memory Priority Exclusive Sticky Ephemeral Update Schedule \
-        Spread Name Port
+        Spread Name Port Overlap Ends
         """)
 
     private static func names(_ list: String) -> Set<String> {

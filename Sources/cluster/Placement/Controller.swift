@@ -7,7 +7,7 @@ package import UnitFiles
 /// it is known what runs by which text. It answers with what is to be written.
 ///
 /// - A `Rollout` brings another text to those who run already.
-/// - A `Run` counts which instances of a job have ended.
+/// - A `Run` counts which instances of a job, or of a service with `Ends=`, have ended.
 /// - `RebootLocks` says which machine may go down.
 package struct Controller: Equatable, Sendable {
     /// The desired state of a unit.
@@ -21,16 +21,19 @@ package struct Controller: Equatable, Sendable {
         /// of the one whose rolling update is paused.
         package var approved: UInt64
         package var paused: UInt64
+        /// The run that this file had before a deployment that is rolled back.
+        package var earlierRun: Run?
 
         package init(
             _ edition: Edition, target: Placement.Target?, count: Int = 0, approved: UInt64 = 0,
-            paused: UInt64 = 0
+            paused: UInt64 = 0, earlierRun: Run? = nil
         ) {
             self.edition = edition
             self.target = target
             self.count = count
             self.approved = approved
             self.paused = paused
+            self.earlierRun = earlierRun
         }
     }
 
@@ -95,18 +98,27 @@ package struct Controller: Equatable, Sendable {
     var jobInstances: [String: JobInstances] = [:]
     var jobNames: [String] = []
     var runs: [String: Run] = [:]
+    var endingServices: [String: EndingService] = [:]
+    /// Those whose runs the next plan looks at.
+    var revisedServices: [String] = []
+    var exits: [ReportedExit] = []
     /// Why a unit has used up its retries on a machine ("MACHINE/UNIT"), while that is reported.
-    var failureReasons: [String: String] = [:]
+    var failures: [String: Failure] = [:]
     /// The last of those reasons for each unit, until it is up somewhere.
     private var lastFailures: [String: String] = [:]
     private static let failureSeparator = "; last failure: "
     package var reboots = RebootLocks()
     /// Decisions for the next plan.
-    private var news: [Decision] = []
+    var news: [Decision] = []
     private(set) var machines: [String: Machine] = [:]
     var requiredIDs = RequiredIDs()
     /// When what is left on a machine is stopped.
     private var deadlines: [Deadline] = []
+
+    struct Failure: Equatable {
+        let reason: String
+        let exitCode: Int32
+    }
 
     private struct IdleAssignment: Equatable {
         var edition: Edition
@@ -173,14 +185,20 @@ package struct Controller: Equatable, Sendable {
 
     package mutating func heard(
         _ unit: UnitName, on machine: String, _ condition: Placement.Condition?, version: UInt64,
-        reason: String = ""
+        reason: String = "", exit: ProcessExit? = nil
     ) {
         if condition == .hopeless, !reason.isEmpty {
             let kept = String(reason.unicodeScalars.prefix(Limits.reasonLength))
-            failureReasons["\(machine)/\(unit)"] = kept == reason ? kept : kept + "..."
-            lastFailures[unit.description] = failureReasons["\(machine)/\(unit)"]
-        } else if !failureReasons.isEmpty {
-            failureReasons["\(machine)/\(unit)"] = nil
+            let failure = Failure(
+                reason: kept == reason ? kept : kept + "...", exitCode: exit?.code ?? 0)
+            failures["\(machine)/\(unit)"] = failure
+            lastFailures[unit.description] = failure.reason
+        } else if !failures.isEmpty {
+            failures["\(machine)/\(unit)"] = nil
+        }
+        // A report with a reason may be of a new file that cannot start, and show the old process.
+        if let exit, condition != .hopeless, reason.isEmpty {
+            exits.append(ReportedExit(unit: unit, machine: machine, version: version, exit: exit))
         }
         if condition == .up, !lastFailures.isEmpty { lastFailures[unit.description] = nil }
         placement.heard(unit, on: machine, condition, version: version)
@@ -220,8 +238,8 @@ package struct Controller: Equatable, Sendable {
         guard let desired else {
             end(id)
             if rolloutStatuses.removeValue(forKey: id) != nil { news.append(.noteRollout(id, nil)) }
-            if runs.removeValue(forKey: id) != nil { news.append(.noteRun(id, nil)) }
-            desiredStates[id] = nil
+            replaceRun(of: name, by: nil)
+            (desiredStates[id], endingServices[id]) = (nil, nil)
             placement.set(unit: name, nil)
             return nil
         }
@@ -237,10 +255,11 @@ package struct Controller: Equatable, Sendable {
         if let old, old.edition == desired.edition, old.target == desired.target,
             old.count == desired.count
         {
-            rollouts[id]?.rollout.say(desired)
+            rollouts[id]?.rollout.follow(desired)
             return nil
         }
         end(id)
+        reviseRun(of: name, desired, unitSpec)
         if unitSpec.isJob, desired.target == .running {
             startJob(name, desired, unitSpec)
         } else {
@@ -295,6 +314,7 @@ package struct Controller: Equatable, Sendable {
         hasPlanned = true
         var decisions: [Decision] = []
         swap(&decisions, &news)
+        recordEnds(clock: clock, &decisions)
         for id in rolloutNames { advance(id, at: now, &decisions) }
         for id in jobNames { advanceJob(id, at: now, clock: clock, &decisions) }
         force(at: now, clock: clock, &decisions)
@@ -316,7 +336,8 @@ package struct Controller: Equatable, Sendable {
                 rollouts[unit]?.rollout.drop(machine)
                 decisions.append(.release(unit, from: machine))
             case .explain(let unit, let reason):
-                let failure = reason?.contains("failed to run") == true ? lastFailures[unit] : nil
+                let extras = placement.places[unit].flatMap { placement.extras[Int($0)] }
+                let failure = extras?.failures.isEmpty == false ? lastFailures[unit] : nil
                 let suffix = failure.map { Controller.failureSeparator + $0 } ?? ""
                 decisions.append(.explain(unit, reason.map { $0 + suffix }))
             case .bind(let binding): decisions.append(.bind(binding))

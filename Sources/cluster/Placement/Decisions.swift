@@ -1,4 +1,5 @@
 package import Base
+internal import Readiness
 internal import UnitFiles
 
 extension Placement {
@@ -132,13 +133,12 @@ extension Placement {
         if !volumeTable.isEmpty, !jobs[job].assignments.isEmpty {
             leaveWrongCopies(job, &decisions)
         }
-        if !hints.trials.isEmpty,
-            let trial = Trial(of: job, on: hints.trials[jobs[job].name.description], in: self),
-            trial.start(in: &self, &decisions)
-        {
-            return explain(job, nil, &decisions)
-        }
-        var place = jobs[job].assignments.isEmpty ? nil : staying(job)
+        let trial =
+            hints.trials.isEmpty
+            ? nil : Trial(of: job, on: hints.trials[jobs[job].name.description], in: self)
+        if trial?.startCopy(in: &self, &decisions) == true { return explain(job, nil, &decisions) }
+        let destination = trial?.destination(in: &self)
+        var place = jobs[job].assignments.isEmpty || destination != nil ? nil : staying(job)
         if let host = place, FullDisk.displaces(job, from: host, in: &self) { place = nil }
         if place == nil {
             if jobs[job].hasExtras { recordFoundCopies(of: job, &decisions) }
@@ -146,7 +146,8 @@ extension Placement {
                 return explain(job, reason, &decisions)
             }
             if !jobs[job].assignments.isEmpty, mustWait(job, at: now) { return }
-            place = claimed(job, at: now) ?? choose(job) ?? chooseDespiteFailures(job)
+            place =
+                destination ?? claimed(job, at: now) ?? choose(job) ?? chooseDespiteFailures(job)
             guard let place else { return remain(job, at: now, &decisions) }
             if let reason = part(job, before: place, at: now, &decisions) {
                 return explain(job, reason, &decisions)
@@ -197,7 +198,7 @@ extension Placement {
         if place != nil || jobs[job].assignments.contains(where: \.isAssigned) { return place }
         // It was to go, and is wanted again. What never runs twice goes from everywhere else first.
         let taken = jobs[job].assignments.filter(\.usesCapacity)
-        guard taken.count < 2 || !kinds[jobs[job].kind!].need.isExclusive else { return nil }
+        guard taken.count < 2 || kinds[jobs[job].kind!].need.lifecycle.overlaps else { return nil }
         return taken.first { obstacle(job, Int($0.host)) == nil }.map { Int($0.host) }
     }
 
@@ -214,7 +215,7 @@ extension Placement {
         _ job: Int, on place: Int, _ target: Target, at now: Instant,
         _ decisions: inout [Decision]
     ) -> String? {
-        guard jobs[job].assignments.count > 1, kinds[jobs[job].kind!].need.isExclusive,
+        guard jobs[job].assignments.count > 1, !kinds[jobs[job].kind!].need.lifecycle.overlaps,
             jobs[job].assignments[on: place]?.assigned?.revision != jobs[job].revision
         else { return nil }
         let other = jobs[job].assignments.first {
@@ -226,7 +227,7 @@ extension Placement {
             return "waiting for enough other instances to be up before stopping on '\(other)'"
         }
         leaveOthers(job, place, target, &decisions)
-        return other.map { "waiting for the exclusive unit to stop on '\($0)'" }
+        return other.map(kinds[jobs[job].kind!].need.waitingForStop)
     }
 
     /// It is up, and not about to begin anew by another text.
@@ -241,11 +242,11 @@ extension Placement {
             target == .held
             || jobs[job].assignments[on: place].map { isSteady(job, $0) } == true
                 && hasProvenSuccessor(job, on: place)
-        let isExclusive = kinds[jobs[job].kind!].need.isExclusive
+        let overlaps = kinds[jobs[job].kind!].need.lifecycle.overlaps
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
             let isAway = machines.hosts[Int(assignment.host)].machine == nil
-            if isThere || isExclusive || !(assignment.isRunning || isAway) {
+            if isThere || !overlaps || !(assignment.isRunning || isAway) {
                 release(job, Int(assignment.host), &decisions)
             }
         }
@@ -260,11 +261,11 @@ extension Placement {
         guard replacesHealthy else { return true }
         guard jobs[job].assignments[on: place]?.reported == .up else { return false }
         let known = extras[job]?.successor.flatMap { $0.host == place ? $0 : nil }
-        let successor = known ?? UnitExtras.Successor(host: place, healthySince: planned)
-        let end = successor.healthySince + Limits.successor
-        let isProven = planned >= end
-        updateExtras(job) { $0.successor = isProven ? nil : successor }
-        if known == nil { alarms.add(job, at: end) }
+        var timer = known?.timer ?? ReadinessTimer(.drain, at: planned)
+        timer.observe(.ready, at: planned)
+        let isProven = timer.verdict(at: planned) == .passed
+        updateExtras(job) { $0.successor = isProven ? nil : .init(host: place, timer: timer) }
+        if known == nil { alarms.add(job, at: timer.due) }
         return isProven
     }
 
@@ -375,7 +376,7 @@ extension Placement {
     private mutating func part(
         _ job: Int, before place: Int, at now: Instant, _ decisions: inout [Decision]
     ) -> String? {
-        guard kinds[jobs[job].kind!].need.isExclusive else { return nil }
+        guard !kinds[jobs[job].kind!].need.lifecycle.overlaps else { return nil }
         let others = jobs[job].assignments.filter {
             $0.host != place && $0.usesCapacity && machines.hosts[Int($0.host)].machine != nil
         }
@@ -389,7 +390,7 @@ extension Placement {
         for assignment in others where assignment.isAssigned {
             release(job, Int(assignment.host), &decisions)
         }
-        return "waiting for the exclusive unit to stop on '\(other)'"
+        return kinds[jobs[job].kind!].need.waitingForStop(on: other)
     }
 
     private mutating func wait(_ job: Int, _ decisions: inout [Decision]) {

@@ -1,4 +1,5 @@
 internal import Base
+internal import Readiness
 internal import UnitFiles
 
 /// A unit on one machine: its assignment in the store, and the state that the machine reports.
@@ -119,7 +120,7 @@ struct UnitExtras: Equatable, Sendable {
 
     struct Successor: Equatable, Sendable {
         var host: Int
-        var healthySince: Instant
+        var timer: ReadinessTimer
     }
 
     /// Capacity that is reserved for this unit while others are preempted.

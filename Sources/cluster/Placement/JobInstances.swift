@@ -85,9 +85,11 @@ extension Controller {
             let succeeded = assignments.first { $0.condition == .ended }
             guard let last = succeeded ?? assignments.first(where: { $0.condition == .hopeless })
             else { continue }
-            let reason = failureReasons["\(last.machine)/\(unit)"] ?? ""
+            let failure = failures["\(last.machine)/\(unit)"]
             run.end(
-                Run.Attempt(instance: number, machine: last.machine, reason: reason),
+                Run.Attempt(
+                    instance: number, machine: last.machine, reason: failure?.reason ?? "",
+                    exitCode: failure?.exitCode ?? 0),
                 isWell: succeeded != nil)
         }
         if run.through >= instances.count { run.ended = max(1, clock) }

@@ -9,11 +9,13 @@ package struct Run: Equatable, Sendable {
         package var machine: String
         /// Why it failed; empty if it succeeded or its machine gave no reason.
         package var reason: String
+        package var exitCode: Int32
 
-        package init(instance: Int, machine: String, reason: String) {
+        package init(instance: Int, machine: String, reason: String, exitCode: Int32 = 0) {
             self.instance = instance
             self.machine = machine
             self.reason = reason
+            self.exitCode = exitCode
         }
     }
 
@@ -29,10 +31,12 @@ package struct Run: Equatable, Sendable {
     package var ended: UInt64
     /// For the first few instances that failed, and the latest that succeeded.
     package var attempts: [Attempt]
+    /// The unit is no job, but a service with `Ends=`.
+    package var isService: Bool
 
     package init(
         due: UInt64, version: UInt64, through: Int = 0, beyond: [Int] = [], failed: [Int] = [],
-        ended: UInt64 = 0, attempts: [Attempt] = []
+        ended: UInt64 = 0, attempts: [Attempt] = [], isService: Bool = false
     ) {
         self.due = due
         self.version = version
@@ -41,6 +45,7 @@ package struct Run: Equatable, Sendable {
         self.failed = failed
         self.ended = ended
         self.attempts = attempts
+        self.isService = isService
     }
 
     package func hasEnded(_ number: Int) -> Bool { number <= through || beyond.contains(number) }

@@ -20,6 +20,7 @@ struct Need: Hashable, Sendable {
     var avoid: [Requirement]
     var priority: Int
     var isExclusive: Bool
+    var lifecycle: Lifecycle
     /// How long a unit without data waits for a lost machine.
     var sticky: Instant.Span?
     var volumes: [UnitVolume]
@@ -46,12 +47,18 @@ struct Need: Hashable, Sendable {
         avoid = unitSpec.avoid
         priority = unitSpec.priority
         isExclusive = unitSpec.isExclusive
+        lifecycle = unitSpec.lifecycle
         sticky = unitSpec.keepsData ? nil : unitSpec.sticky
         volumes = unitSpec.volumes
         keepsData = unitSpec.keepsData
         isSticky = unitSpec.sticky == .forever
         drain = unitSpec.drain
         self.marks = marks
+    }
+
+    /// The reason of a unit that waits for its own stop, because it must not overlap.
+    func waitingForStop(on machine: String) -> String {
+        "waiting for the \(isExclusive ? "exclusive " : "")unit to stop on '\(machine)'"
     }
 
     func ports(onNetwork: Bool) -> [UInt16] { onNetwork ? fixedPorts : ports }

@@ -41,8 +41,6 @@ package enum Limits {
     static let drainedLater = 0.5
     static let drainedSoon = 1.0
     static let avoided = 100.0
-    /// How long a unit must be healthy on its new machine before a drain stops it on the old one.
-    package static let successor = Instant.Span.seconds(5)
     /// What a measured load counts of a requested one.
     static let measured = 0.7
     /// What a unit is taken to need that asks for nothing: thousandths of a core, and bytes.

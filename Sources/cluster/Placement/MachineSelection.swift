@@ -121,7 +121,7 @@ extension Placement {
         if let word = kinds[kind].need.machine {
             return machines.called(word).filter { suits(kind, Int($0)) }
         }
-        if let other = kinds[kind].need.beside.first {
+        if let other = kinds[kind].need.beside.first(where: { !completions.contains($0) }) {
             guard let job = places[other.description] else { return [] }
             return jobs[Int(job)].assignments.filter { $0.isAssigned && suits(kind, Int($0.host)) }
                 .map(\.host)
@@ -271,7 +271,8 @@ extension Placement {
 
     /// What others there have against it, or it against them; `job` is it if it is there itself.
     mutating func neighbour(_ kind: Int32, _ host: Int, _ job: Int?) -> Obstacle? {
-        for other in kinds[kind].need.beside where !isKept(other, on: host) { return .alone }
+        for other in kinds[kind].need.beside
+        where !isKept(other, on: host) && !completions.contains(other) { return .alone }
         if let clash = clash(kind, host, job == nil ? 0 : 1),
             job.map({ isAtOdds($0, host) }) ?? true
         {

@@ -69,8 +69,3 @@ struct ExclusionCounts {
         return "0/\(hosts) machines are available: \(reasons)\(most ?? "")"
     }
 }
-
-extension Placement {
-    /// Whether a pending unit's reason says that the scheduler has tried every machine.
-    package static func rulesOutAllMachines(_ reason: String) -> Bool { reason.hasPrefix("0/") }
-}

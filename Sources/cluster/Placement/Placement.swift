@@ -18,9 +18,10 @@
 /// - A unit that keeps data is assigned only to the machine that has it, until an operator abandons
 ///   that copy.
 /// - A running unit is removed from a machine only if it is no longer desired there, already runs
-///   elsewhere, is `Exclusive=`, is preempted (`Priority=`), runs without its data, or a drain's
+///   elsewhere, must not overlap, is preempted (`Priority=`), runs without its data, or a drain's
 ///   deadline has passed.
-/// - A drain stops a healthy unit only after its successor has been healthy for `Limits.successor`.
+/// - A drain stops a healthy unit that may overlap only after its successor has passed.
+/// - A service that has ended is assigned nowhere.
 /// - The number of a template's instances that the scheduler takes down at once is limited
 ///   (`Update=`, `Drain=`).
 /// - Decisions depend on the inputs and the seed, not on the order of the inputs between two plans.
@@ -31,7 +32,7 @@
 /// Read-only functions are `mutating` too, because the whole value would otherwise be copied for
 /// each call.
 ///
-/// Imports: `UnitFiles`, `Base`. Never: the store, systemd, clocks.
+/// Imports: `Readiness`, `UnitFiles`, `Base`. Never: the store, systemd, clocks.
 package import Base
 package import UnitFiles
 
@@ -77,7 +78,7 @@ package struct Placement: Equatable, Sendable {
         /// On its way, or stopped.
         case down
         case up
-        /// It runs, and its check has not found it well.
+        /// It runs, but has not passed its checks, or is in a crash loop.
         case unwell
         /// It has done what it is for, and will not be started again.
         case ended
@@ -123,6 +124,7 @@ package struct Placement: Equatable, Sendable {
     var rules = Rules()
     var volumeTable = VolumeTable()
     var hints = RolloutHints()
+    var completions = Completions()
     /// Units with data that may have an assignment and no binding.
     var adoptions: [Int] = []
     var ports: [UInt16: HostCounts] = [:]
@@ -267,6 +269,8 @@ package struct Placement: Equatable, Sendable {
     }
 
     private mutating func want(_ job: Int, _ desired: DesiredState) {
+        var desired = desired
+        if completions.covers(jobs[job].name, desired.version) { desired.target = nil }
         let isTooCostly = jobs[job].family.map { families[Int($0)].isTooCostly } ?? false
         let spec = isTooCostly ? desired.unitSpec : desired.unitSpec.resolved(for: jobs[job].name)
         if jobs[job].usesServiceChecks != spec.usesServiceChecks {

@@ -205,7 +205,7 @@ extension Placement {
 
     private mutating func isMovable(_ kind: Int32) -> Bool {
         let need = kinds[kind].need
-        return !need.isGlobal && !need.isExclusive && !need.packs && need.sticky == nil
+        return !need.isGlobal && need.lifecycle.overlaps && !need.packs && need.sticky == nil
             && need.machine == nil && need.beside.isEmpty
     }
 

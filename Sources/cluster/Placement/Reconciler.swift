@@ -18,6 +18,8 @@ internal import UnitFiles
 /// - No unit is started before systemd has listed its units.
 /// - A unit with `Exclusive=` starts only while this machine holds its claim.
 /// - A unit counts as started, and can have ended, only after systemd has run its start job.
+/// - A job that has succeeded, or a service with `Ends=` that has ended, is not started again by
+///   the same assignment, not even after a reboot.
 /// - A unit that systemd stopped together with a dependency starts again when that is active.
 package struct Reconciler: Equatable, Sendable {
     package typealias Target = Placement.Target
@@ -30,6 +32,8 @@ package struct Reconciler: Equatable, Sendable {
         /// It has been started since it was installed. With the target `held`: it has yet to be
         /// stopped.
         package var isStarted = false
+        /// It has ended for good with this code.
+        package var exitCode: Int32?
 
         package init(text: String, target: Target?, restarts: UInt64) {
             self.text = text
@@ -45,7 +49,7 @@ package struct Reconciler: Equatable, Sendable {
             old.target != .held || old.isStarted || old.restarts != restarts
         }
 
-        fileprivate func isSame(as other: DesiredUnit) -> Bool {
+        func isSame(as other: DesiredUnit) -> Bool {
             text == other.text && target == other.target && restarts == other.restarts
         }
     }
@@ -61,12 +65,14 @@ package struct Reconciler: Equatable, Sendable {
         }
 
         package static let none = SystemdState(active: "inactive", sub: "dead")
+        static let exited = SystemdState(active: "active", sub: "exited")
         var isRunning: Bool { active != "inactive" && active != "failed" }
         /// Whether a start job has run, if there was one. A restart passes through the other states.
         var hasBegun: Bool { active != "inactive" && active != "deactivating" }
         /// Whether it is starting or up.
         var hasProcess: Bool { isRunning && hasBegun }
         package var isUp: Bool { active == "active" || active == "reloading" }
+        package var hasExited: Bool { self == .exited }
         package var isFailing: Bool { active == "failed" || sub == "auto-restart" }
     }
 
@@ -94,6 +100,7 @@ package struct Reconciler: Equatable, Sendable {
         package var hasEnded: Bool
         /// Of the order that it was last started by.
         package var restarts: UInt64
+        package var exitCode: Int32 = 0
     }
 
     package enum Action: Equatable, Sendable {
@@ -117,170 +124,6 @@ package struct Reconciler: Equatable, Sendable {
         case report(String, Report?)
         /// Confirm to the store that the unit has been removed.
         case confirmRemoval(String)
-    }
-
-    private enum Claim: Equatable {
-        case none
-        /// It was had, and is of no use any more; it may still keep others away.
-        case stale
-        case asked
-        case held
-    }
-
-    private enum StartRequest: Equatable {
-        case known
-        /// The start was requested. `isNoted`: that was saved before the request, not only after
-        /// the reply.
-        case asked(isNoted: Bool)
-        case answered(isNoted: Bool)
-        /// The previous agent process requested the start, and the reply is unknown.
-        case forgotten
-        /// Like `forgotten`, and the unit was inactive when systemd was queried; it may still
-        /// start.
-        case doubtful
-    }
-
-    /// A process whose assignment has been replaced, and that systemd has not been asked to restart.
-    private struct OldProcess: Equatable {
-        let desired: DesiredUnit
-        var health: Health
-    }
-
-    private struct Entry: Equatable {
-        var desired: DesiredUnit?
-        var oldProcess: OldProcess?
-        var runtimeOptions = RuntimeOptions()
-        /// The hash of the unit file on this machine; 0 if it must be written again.
-        var installed: UInt64?
-        /// systemd has not been reloaded since the file was written.
-        var isUnread = false
-        var state = SystemdState.none
-        var health = Health.unchecked
-        /// When one that was not found well yet counts as unwell.
-        var proof = Instant.never
-        /// Since when all is well.
-        var steady = Instant.never
-        var claim = Claim.none
-        var isBusy = false
-        /// It is under way to another state until then, as far as anybody is to wait for it.
-        var moving = Instant.zero
-        var attempts = 0
-        var due = Instant.zero
-        var trouble = ""
-        /// Why its container last failed to start. It is reported while the unit keeps failing.
-        var cause = ""
-        /// systemd's account of the last failure.
-        var failure = ""
-        var told: Report?
-        /// The store has no such order.
-        var isStray = false
-        /// It was told to begin or to end, and nothing was seen of that yet; that is waited for until `moving`.
-        var isTurning = false
-        /// It was told to end and to begin anew: between the two it is not over.
-        var isReturning = false
-        /// Whether systemd has taken the order to start it.
-        var startRequest = StartRequest.known
-        /// An earlier release started it as a transient unit. When systemd unloads such a unit, it finds
-        /// the unit file only after a reload.
-        var wasTransient = false
-        /// systemd started it from the installed file while it was only loaded.
-        var isStartedBySystemd = false
-        /// It was not seen running since we asked for its start: the job may wait for a dependency.
-        var mayHaveStartJob = false
-        /// The order to stop it is not in the state directory yet.
-        var isStopUnsaved = false
-        /// Whether it has been started is not in the state directory yet.
-        var isStartUnsaved = false
-        /// A start or restart was requested, and systemd has neither begun nor finished it.
-        var awaitsJob = false
-        /// That request repeats an earlier one, whose job may still be queued.
-        var isStartRepeated = false
-        /// A unit with which systemd stops this one is active again.
-        var isDependencyBack = false
-
-        /// systemd has begun or finished the start job.
-        mutating func began() {
-            awaitsJob = false
-            mayHaveStartJob = false
-            trouble = ""
-            if case .asked(let isNoted) = startRequest {
-                startRequest = .answered(isNoted: isNoted)
-            }
-        }
-
-        /// The start is retried after a pause, unless the unit turns out to run by then.
-        mutating func startFailed(_ reason: String, at now: Instant) {
-            trouble = reason
-            awaitsJob = false
-            isTurning = false
-            isReturning = false
-            desired?.isStarted = false
-            startRequest = state.hasProcess ? .known : .doubtful
-            failed(at: now)
-        }
-
-        /// Counts the old process as started if its assignment is back, as after a failed pull.
-        mutating func keepOldProcess() -> Bool {
-            guard let old = oldProcess, desired?.isStarted == false,
-                desired?.isSame(as: old.desired) == true, [.well, .unchecked].contains(old.health)
-            else { return false }
-            desired?.isStarted = true
-            (health, proof, trouble) = (old.health, .never, "")
-            (isReturning, mayHaveStartJob) = (false, false)
-            return true
-        }
-
-        /// Whether the assignment is to run the unit, and the last attempt failed.
-        var hasStartFailure: Bool { desired?.target == .running && !trouble.isEmpty }
-
-        /// Whether it is only to be loaded, and the last attempt failed.
-        var hasLoadFailure: Bool { desired?.target == .held && installed == 0 }
-
-        /// It is tried again after a pause, each time a longer one.
-        mutating func failed(at now: Instant) {
-            if steady != .never, now.since(steady) >= Limits.steady { (attempts, cause) = (0, "") }
-            steady = .never
-            attempts += 1
-            due = now + runtimeOptions.pause(after: attempts)
-        }
-
-        mutating func found(_ found: Health, at now: Instant) {
-            guard health != found else { return }
-            health = found
-            proof = found == .unproven ? now + runtimeOptions.startTimeout : .never
-            if found == .well || found == .unchecked { steady = now }
-            if found.isUnwell { failed(at: now) }
-        }
-
-        /// Who asks and is gone is not always heard: what did not begin is to begin.
-        mutating func resume() {
-            switch startRequest {
-            case .known, .answered, .doubtful: return
-            case .asked(isNoted: false):
-                desired?.isStarted = false
-                startRequest = .known
-            case .asked, .forgotten:
-                desired?.isStarted = state.hasBegun
-                startRequest = desired?.isStarted == true ? .answered(isNoted: true) : .doubtful
-            }
-        }
-
-        /// Not by a text from before.
-        var runsAsOrdered: Bool {
-            state.isUp && desired?.isStarted == true && startRequest == .known && !isTurning
-                && !isReturning
-        }
-
-        var isHopeless: Bool {
-            attempts > runtimeOptions.retry.attempts
-                && (!state.isUp || health.isUnwell || hasStartFailure)
-        }
-
-        var isToBeStarted: Bool {
-            desired?.target == .running && !isBusy && !isTurning
-                && (attempts <= runtimeOptions.retry.attempts || runtimeOptions.retriesForEver)
-                && (desired?.isStarted == false || state.active == "failed" || health.isUnwell)
-        }
     }
 
     /// Before a machine that cannot ask the store starts what it had before it was started itself.
@@ -412,6 +255,14 @@ package struct Reconciler: Equatable, Sendable {
             && !mustReload && !isReloading
     }
 
+    /// The exit code that belongs to the state which was heard last.
+    package mutating func heard(_ name: String, exitCode: Int32) {
+        guard let entry = entries[name], entry.exitCode != exitCode else { return }
+        change(name) { $0.exitCode = exitCode }
+    }
+
+    package func awaitsExitCode(of name: String) -> Bool { entries[name]?.awaitsExitCode == true }
+
     private mutating func updateDependents(of name: String, _ state: SystemdState) {
         for unit in dependents.update(name, isUp: state.isUp) {
             guard let entry = entries[unit], entry.desired?.isStarted == true, !entry.awaitsJob,
@@ -438,7 +289,7 @@ package struct Reconciler: Equatable, Sendable {
             }
             if state.hasProcess, !isOldProcess { entry.mayHaveStartJob = false }
             let wasUp = entry.state.isUp
-            (entry.state, entry.oldProcess) = (state, nil)
+            (entry.state, entry.oldProcess, entry.exitCode) = (state, nil, nil)
             if entry.startRequest == .doubtful, state.hasProcess {
                 entry.desired?.isStarted = true
                 entry.startRequest = .answered(isNoted: entry.trouble.isEmpty)
@@ -618,6 +469,7 @@ package struct Reconciler: Equatable, Sendable {
     package mutating func jobFinished(_ name: String, failure: String?, at now: Instant) {
         guard entries[name] != nil else { return }
         change(name) { entry in
+            entry.hasFailedJob = failure != nil
             let didNotRun = entry.awaitsJob || entry.state.active == "inactive"
             (entry.isTurning, entry.isReturning, entry.mayHaveStartJob) = (false, false, false)
             if !entry.state.isRunning || entry.state.isUp { entry.moving = .zero }
@@ -789,6 +641,11 @@ package struct Reconciler: Equatable, Sendable {
     private mutating func run(
         _ name: String, _ entry: inout Entry, at now: Instant, _ actions: inout [Action]
     ) {
+        if entry.desired?.exitCode == nil, let code = entry.finalExitCode {
+            entry.desired?.exitCode = code
+            actions += [.save(name, entry.desired), .taken(name)]
+        }
+        guard entry.desired?.exitCode == nil else { return unclaim(name, &entry, &actions) }
         if entry.isDependencyBack, entry.state.active == "inactive" {
             entry.isDependencyBack = false
             entry.desired?.isStarted = false
@@ -817,6 +674,7 @@ package struct Reconciler: Equatable, Sendable {
         }
         entry.mayHaveStartJob = true
         entry.awaitsJob = true
+        entry.hasFailedJob = false
         entry.isDependencyBack = false
         entry.isReturning = entry.state.isRunning
         // The earlier request may have started the new process by the time that this one arrives.
@@ -900,27 +758,7 @@ package struct Reconciler: Equatable, Sendable {
     }
 
     private func report(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
-        let isStarted = entry.desired?.isStarted == true && !entry.isTurning && !entry.awaitsJob
-        // There is nothing to tell of what is about to begin for the first time.
-        if entry.told == nil, entry.desired?.target == .running, !entry.state.isRunning,
-            entry.trouble.isEmpty, !isStarted
-        {
-            return
-        }
-        let isNew = entry.desired?.target != .running || isStarted || entry.hasStartFailure
-        let hasEnded =
-            isStarted && entry.desired?.target == .running && entry.state.active == "inactive"
-        // The process of the previous unit file must not pass for a healthy new one.
-        let isOutdated = entry.hasStartFailure && entry.state.isUp
-        let hash = entry.trouble.isEmpty ? entry.installed : entry.desired?.hash
-        let report = Report(
-            state: entry.state, health: isOutdated ? .unwell(entry.trouble) : entry.health,
-            hash: isNew ? hash ?? 0 : entry.told?.hash ?? 0,
-            trouble: entry.cause.isEmpty || !entry.state.isFailing ? entry.trouble : entry.cause,
-            failure: entry.state.isFailing ? entry.failure : "",
-            isHopeless: entry.isHopeless, hasEnded: hasEnded,
-            restarts: isNew ? entry.desired?.restarts ?? 0 : entry.told?.restarts ?? 0)
-        guard entry.told != report else { return }
+        guard let report = entry.report, entry.told != report else { return }
         entry.told = report
         actions.append(.report(name, report))
     }

@@ -80,13 +80,22 @@ package struct Rehearsal {
     }
 
     /// Whether a trial of the unit on the machine would start. If so, its capacity is taken.
-    package mutating func startTrial(of unit: String, on machine: String) -> Bool {
+    package mutating func startTrial(of unit: String, on machine: String, mayMove: Bool = false)
+        -> Bool
+    {
         var decisions: [Placement.Decision] = []
-        let trial = placement.places[unit].flatMap {
-            Trial(of: Int($0), on: machine, in: placement)
+        guard let job = placement.places[unit].map({ Int($0) }),
+            let trial = Trial(of: job, on: machine, in: placement)
+        else { return false }
+        guard mayMove, let host = trial.destination(in: &placement) else {
+            return trial.startCopy(in: &placement, &decisions)
         }
-        return trial?.start(in: &placement, &decisions) ?? false
+        placement.assign(job, host, &decisions)
+        return true
     }
+
+    /// Whether the unit stays pending, however long the scheduler waits.
+    package mutating func leavesPending(_ unit: String) -> Bool { settle(1)[unit] != nil }
 
     private mutating func carryOut(
         _ decision: Placement.Decision, _ reasons: inout [String: String]

@@ -74,7 +74,8 @@ extension Controller {
                 previous.add(its, assignment)
                 assignment.isMachinePresent ? left.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
-                let spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
+                var spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
+                spec.count = unitSpec.count
                 specs[its.hash] = spec
                 if unitSpec.isGlobal {
                     placement.set(heldBack: spec, of: member, on: assignment.machine)
@@ -134,15 +135,14 @@ extension Controller {
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
-        // Additional instances would serve from empty volumes.
-        let maySurge = name.isTemplate && !unitSpec.keepsData
+        let maySurge = name.isTemplate && unitSpec.lifecycle.surges
         let surplus = maySurge && !left.isEmpty && !isWayBack ? policy.surge : 0
         if surplus == 0 { policy.surge = 0 }
         var rollout = Rollout(
             policy, left: left,
             begun: begun + (0..<surplus).map { name.instance(count + 1 + $0).description },
             isWayBack: isWayBack, at: now)
-        rollout.say(desired)
+        rollout.follow(desired)
         if isSame, let note, note.phase == .stopped { rollout.stop(note.reason) }
         rollouts[id] = ActiveRollout(
             rollout: rollout, name: name, unitSpec: unitSpec, edition: desired.edition,
@@ -265,6 +265,7 @@ extension Controller {
     private func instanceState(_ label: String, _ active: ActiveRollout) -> Rollout.InstanceState {
         let unit = active.unitSpec.isGlobal ? active.name : try? UnitName(label)
         guard let unit else { return .gone }
+        if let state = endState(of: unit, in: active.name.description) { return state }
         let revision = active.edition.revision(.running)
         let assignments = placement.statuses(of: unit).filter {
             active.unitSpec.isGlobal ? $0.machine == label : $0.assigned?.revision == revision
@@ -362,7 +363,7 @@ extension Controller {
 }
 
 extension Rollout {
-    mutating func say(_ desired: Controller.DesiredState) {
+    mutating func follow(_ desired: Controller.DesiredState) {
         say(
             isApproved: desired.approved == desired.edition.hash,
             isPaused: desired.paused == desired.edition.hash)

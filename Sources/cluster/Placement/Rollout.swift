@@ -1,4 +1,5 @@
 package import Base
+package import Readiness
 package import UnitFiles
 
 /// A rolling update: gives a few instances the new unit file at a time, and continues when they are
@@ -24,14 +25,13 @@ package struct Rollout: Equatable, Sendable {
         case coming
         case good
         case failed(String)
-        /// No longer part of the update: its machine is lost, or it is no longer desired.
+        /// No longer part of the update: it has ended, its machine is lost, or it is not desired.
         case gone
     }
 
     private struct Open: Equatable {
         var name: String
-        var begun: Instant
-        var good: Instant?
+        var timer: ReadinessTimer
     }
 
     package let policy: UpdatePolicy
@@ -61,7 +61,7 @@ package struct Rollout: Equatable, Sendable {
         self.left = left.reversed()
         staying = Set(left)
         given = begun.count
-        open = begun.map { Open(name: $0, begun: now) }
+        open = begun.map { Open(name: $0, timer: ReadinessTimer(policy.terms, at: now)) }
     }
 
     /// Those whose `InstanceState` matters.
@@ -96,8 +96,8 @@ package struct Rollout: Equatable, Sendable {
             var instance = instance
             switch state(instance.name) {
             case nil: break
-            case .coming: instance.good = nil
-            case .good: instance.good = instance.good ?? now
+            case .coming: instance.timer.observe(.starting, at: now)
+            case .good: instance.timer.observe(.ready, at: now)
             case .gone: return nil
             case .failed(let why):
                 fail(instance.name, why)
@@ -138,26 +138,30 @@ package struct Rollout: Equatable, Sendable {
         while open.count < width, given < mayHave, let name = left.popLast() {
             guard staying.remove(name) != nil else { continue }
             names.append(name)
-            open.append(Open(name: name, begun: now))
+            open.append(Open(name: name, timer: ReadinessTimer(policy.terms, at: now)))
             given += 1
             due = min(due, now + policy.deadline)
         }
         return names
     }
 
-    /// Who has been good for long enough is let go; who is not good in time has failed.
+    /// Keeps only the instances that have no verdict yet.
     private mutating func judge(at now: Instant) {
-        open.removeAll { $0.good.map { now >= $0 + policy.healthy } ?? false }
-        for one in open {
-            let end = one.begun + policy.deadline
-            if now >= end {
-                fail(one.name, "did not become healthy within \(policy.deadline.words)")
-            } else {
-                due = min(due, end, one.good.map { $0 + policy.healthy } ?? .never)
+        for instance in exchange(&open, with: []) {
+            switch instance.timer.verdict(at: now) {
+            case .passed: break
+            case .failed:
+                fail(instance.name, "did not become healthy within \(policy.deadline.words)")
+            case .waiting:
+                open.append(instance)
+                due = min(due, instance.timer.due)
             }
         }
-        open.removeAll { [policy] in now >= $0.begun + policy.deadline }
     }
+}
+
+extension UpdatePolicy {
+    package var terms: ReadinessTerms { .update(healthy: healthy, deadline: deadline) }
 }
 
 extension Instant.Span {

@@ -8,6 +8,8 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var isExclusive = false
     package private(set) var isJob = false
     private var isOneshot = false
+    /// It is a service with `Ends=`.
+    private(set) var mayEnd = false
     package var secrets: [String] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.
@@ -41,10 +43,17 @@ package struct RuntimeOptions: Equatable, Sendable {
         var faults: [UnitFault] = []
         let unitSpec = UnitSpec(file, of: name, &faults)
         retry = unitSpec.retry
-        health = unitSpec.usesServiceChecks ? HealthPolicy(servicesOf: file) : unitSpec.health
+
         isExclusive = unitSpec.isExclusive
         isJob = unitSpec.isJob
         isOneshot = file.value("Service", "Type") == "oneshot"
+        mayEnd = unitSpec.lifecycle.ending != .never
+        let isWatched =
+            unitSpec.health == nil && !isJob && !isOneshot && Quadlet(file, of: name) != nil
+            && !file.hasServiceCheck
+        health =
+            unitSpec.usesServiceChecks || isWatched
+            ? HealthPolicy(servicesOf: file, watchesContainer: isWatched) : unitSpec.health
         secrets = unitSpec.secrets
         image = UnitImage(unitSpec, text: text, of: name)
         runsContainers = file.settings.contains { setting in

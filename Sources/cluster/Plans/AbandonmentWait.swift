@@ -1,5 +1,7 @@
+internal import Base
 package import ClusterModel
 internal import Placement
+internal import Records
 internal import UnitFiles
 package import Volumes
 internal import Wire
@@ -17,7 +19,7 @@ package struct AbandonmentWait {
         var specs = SpecCache(view)
         units = change.units.filter { unit in
             guard wanted.contains(unit), let stored = specs[unit] else { return false }
-            return stored.desired.target == .launched && !stored.spec.isJob
+            return stored.desired.target == .launched && !stored.spec.isJob && !view.hasEnded(unit)
         }
         lost = change.lost
         oldVerdicts = view.verdicts
@@ -33,10 +35,12 @@ package struct AbandonmentWait {
 
     package func isOver(in view: ClusterView) -> Bool {
         units.allSatisfy { unit in
-            let reason = view.verdicts[unit]?.reason
-            let isStuck =
-                reason != oldVerdicts[unit]?.reason && Placement.rulesOutAllMachines(reason ?? "")
-            return machine(of: unit, in: view) != nil || isStuck
+            guard machine(of: unit, in: view) == nil else { return true }
+            guard let verdict = view.verdicts[unit], verdict != oldVerdicts[unit] else {
+                return false
+            }
+            var rehearsal = Rehearsal(view.placement())
+            return rehearsal.leavesPending(unit)
         }
     }
 }

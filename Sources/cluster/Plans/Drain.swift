@@ -1,6 +1,7 @@
-internal import Base
+package import Base
 package import ClusterModel
 package import Placement
+internal import Readiness
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -13,6 +14,8 @@ package struct Drain {
         case moving([String], reason: String?)
         /// These units never move: all because of `MachineID=`, or else some because of their data.
         case stuck([String], byMachineID: Bool)
+        /// The machine is empty, but a unit that had to stop first has not come up elsewhere.
+        case starting(String, reason: String?)
     }
 
     private let machine: String
@@ -24,6 +27,11 @@ package struct Drain {
     package let pinned: [String]
     private var immovable: Set<String>
     private var explained: Set<String> = []
+    /// The units that were healthy and stop first, until they have passed on another machine.
+    private var successors: [(unit: String, timer: ReadinessTimer)] = []
+
+    /// The units that are down while they move.
+    package var outages: [String] { successors.map(\.unit) }
 
     package init(_ machine: String, _ view: ClusterView, hasDeadline: Bool) throws(PlanRefusal) {
         if let unit = view.toMove(from: machine).first(where: {
@@ -42,13 +50,35 @@ package struct Drain {
         immovable = view.pinnedUnits(on: machine)
         pinned = immovable.sorted()
         for case .staysWithData(let unit, _) in moves ?? [] { immovable.insert(unit) }
+        var specs = SpecCache(view)
+        for case .moves(let unit, _) in moves ?? [] {
+            guard let stored = specs[unit], !stored.desired.lifecycle(stored.spec).overlaps,
+                view.currentLocations(unit).contains(where: { $0.report?.passesChecks == true })
+            else { continue }
+            successors.append((unit, ReadinessTimer(.drain, at: .zero)))
+        }
+    }
+
+    /// Judges the units that stop first. The scheduler judges the others before it stops them.
+    package mutating func observe(_ view: ClusterView, at now: Instant) {
+        for (index, unit) in outages.enumerated() {
+            let report = view.currentLocations(unit).first { $0.machine != machine }?.report
+            let isOver =
+                report?.ended == true || view.hasEnded(unit)
+                || view.desiredState(of: unit)?.target != .launched
+            successors[index].timer.observe(
+                isOver ? .ended : report?.passesChecks == true ? .ready : .starting,
+                restarts: UInt64(report?.automaticRestarts ?? 0), at: now)
+        }
+        successors.removeAll { $0.timer.verdict(at: now) == .passed }
     }
 
     /// The units that have found no other place so far, or are not healthy there. Each is returned
     /// only once.
     package mutating func newlyBlocked(in view: ClusterView) -> [(unit: String, reason: String)] {
         var blocked: [(unit: String, reason: String)] = []
-        for unit in view.toMove(from: machine) where !immovable.contains(unit) {
+        for unit in view.toMove(from: machine)
+        where !immovable.contains(unit) && !view.isStopping(unit) {
             guard let reason = reason(for: unit, in: view), explained.insert(unit).inserted else {
                 continue
             }
@@ -73,7 +103,10 @@ package struct Drain {
 
     package func outcome(in view: ClusterView) -> Outcome {
         let left = view.toMove(from: machine)
-        guard !left.isEmpty else { return .drained }
+        guard !left.isEmpty else {
+            return outages.first.map { .starting($0, reason: reason(for: $0, in: view)) }
+                ?? .drained
+        }
         guard !hasDeadline, left.allSatisfy(immovable.contains) else {
             return .moving(left, reason: left.compactMap { reason(for: $0, in: view) }.first)
         }

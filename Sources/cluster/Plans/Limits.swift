@@ -6,8 +6,6 @@ enum Limits {
     static let replacedClusters = 32
     /// For units that make no progress.
     static let units = Instant.Span.seconds(30)
-    /// How long a restarted unit must stay active.
-    static let settle = Instant.Span.seconds(3)
     /// For a rolling update, from its start or its last image pull.
     static let rollout = Instant.Span.seconds(600)
     /// How long an instance may fail its health check before the user is told.

@@ -1,5 +1,6 @@
 internal import Base
 package import ClusterModel
+internal import Readiness
 internal import Records
 package import UnitFiles
 internal import Wire
@@ -65,10 +66,7 @@ package struct UnitGoal {
             nanoseconds: Limits.units.nanoseconds + (isRolling ? pause.nanoseconds : 0))
     }
 
-    /// How long the goal must hold before it counts as reached.
-    var settleTime: Instant.Span {
-        kind == .restarted && !spec.isJob ? Limits.settle : .seconds(0)
-    }
+    var terms: ReadinessTerms { .command(restarts: kind == .restarted && !spec.isJob) }
 
     func progress(in view: ClusterView) -> Progress {
         switch kind {
@@ -164,6 +162,13 @@ package struct UnitGoal {
 
     /// A global unit must arrive on all of its machines, and any other on one.
     private func arrival(of unit: String, _ view: ClusterView) -> Progress {
+        if let state = view.endState(of: unit),
+            view.jobs[name.description]?.version == UnitReport.version(hash, desired.restarts)
+        {
+            let summary = view.jobSummary(of: unit) ?? state.rawValue
+            return state == .failed
+                ? jobFailure("'\(unit)' \(summary)") : .reached("\(unit) finished")
+        }
         let places = view.currentLocations(unit).filter {
             $0.report != nil || view.machines[$0.machine] != nil
         }
@@ -198,6 +203,10 @@ package struct UnitGoal {
         guard isCurrent(report), !report.hopeless, report.trouble.isEmpty else { return false }
         if isInCrashLoop(report) { return false }
         if kind == .loaded || report.ended { return true }
+        // The leader is about to record how it has ended.
+        if report.remainsAfterExit, report.exitCode != 0, spec.lifecycle.ending != .never {
+            return false
+        }
         return isUpdate ? report.passesChecks : report.active == "active"
     }
 

@@ -1,5 +1,6 @@
 package import Base
 package import ClusterModel
+internal import Readiness
 internal import UnitFiles
 
 /// Decides how long a command waits for its goals. It does no IO, and is given the time.
@@ -8,14 +9,13 @@ internal import UnitFiles
 ///   them. systemd's own timeouts bound those jobs.
 /// - It also lasts while an image is pulled for them. A pull that stalls fails by itself.
 /// - A unit that has failed during the wait no longer prolongs it, so a crash loop ends it.
-/// - A restarted unit must stay active for `Limits.settle`: systemd calls most units active as
-///   soon as their process exists, even if it exits at once.
+/// - A restarted unit must stay active for a while; see `ReadinessTerms.command`.
 package struct UnitWait {
     private struct Entry {
         let goal: UnitGoal
         var progress: UnitGoal.Progress
+        var timer: ReadinessTimer
         var mostDone = Int.min
-        var reachedAt: Instant?
         var pull: ImagePull?
         var hasCrashed = false
         var isFinal = false
@@ -29,13 +29,13 @@ package struct UnitWait {
                 isFinal = true
                 return true
             case .reached:
-                let since = reachedAt ?? now
-                reachedAt = since
-                isFinal = now >= since + goal.settleTime
+                timer.observe(.ready, at: now)
+                isFinal = timer.verdict(at: now) == .passed
                 return true
             case .waiting(let done, _):
                 let hasAdvanced = done > mostDone
-                (mostDone, reachedAt) = (max(mostDone, done), nil)
+                mostDone = max(mostDone, done)
+                timer.observe(.starting, at: now)
                 hasCrashed = hasCrashed || goal.isCrashing(in: state)
                 pull = goal.pull(in: state)
                 return hasAdvanced || pull != nil || (!hasCrashed && goal.hasSystemdJob(in: state))
@@ -50,7 +50,9 @@ package struct UnitWait {
 
     package init(_ goals: [UnitGoal], timeout: Instant.Span?, at now: Instant) {
         entries = goals.map {
-            Entry(goal: $0, progress: .waiting(done: 0, next: $0.name.description))
+            Entry(
+                goal: $0, progress: .waiting(done: 0, next: $0.name.description),
+                timer: ReadinessTimer($0.terms, at: now))
         }
         let longest = goals.map(\.idleLimit).max() ?? Limits.units
         idleLimit = timeout == nil ? longest : nil

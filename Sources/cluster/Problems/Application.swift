@@ -19,6 +19,8 @@ package struct Application: Equatable, Sendable {
     /// The progress of an unfinished rolling update.
     package fileprivate(set) var update: String?
     package fileprivate(set) var job: JobTimes?
+    /// That of a job or a service that has ended. A failure comes before a success.
+    package fileprivate(set) var exitCode: Int32?
     /// Its units that are assigned, reported or pending.
     package fileprivate(set) var units: [String] = []
 
@@ -29,6 +31,7 @@ package struct Application: Equatable, Sendable {
             "healthy": .count(healthy), "desired": .count(desired), "restarts": .count(restarts),
             "since": .time(since), "update": update.map(JSON.string) ?? .null,
             "job": .bool(job != nil), "last_run": .time(job?.last), "next_run": .time(job?.next),
+            "exit_code": exitCode.map { .integer(Int64($0)) } ?? .null,
         ])
     }
 }
@@ -55,6 +58,8 @@ extension ClusterView {
                 specs[$0]?.spec.image ?? quadletImage(of: $0)
             }.first
         application.job = jobTimes(of: name)
+        application.exitCode =
+            jobState(of: name) == nil ? nil : jobResults(of: name).first?.exitCode
         application.update = updateProgress(of: name, members)
         var seen: Set<UnitCondition> = []
         for unit in application.units {
@@ -83,7 +88,12 @@ extension ClusterView {
             else {
                 return sum
             }
-            if unit.isTemplateName { return sum + (desired.instanceCount(spec) ?? 0) }
+            if unit.isTemplateName {
+                let ended = currentRun(of: unit).map {
+                    Int($0.record.through) + $0.record.beyond.count
+                }
+                return sum + max(0, (desired.instanceCount(spec) ?? 0) - (ended ?? 0))
+            }
             if spec.isGlobal { return sum + currentLocations(unit).count }
             // An instance with a record of its own may also be one that its template counts.
             let template = unit.templateName.flatMap { desiredStates[$0] }
@@ -95,7 +105,10 @@ extension ClusterView {
     }
 
     private func state(of application: Application, _ seen: Set<UnitCondition>) -> String {
-        if let job = jobState(of: application.name) { return job.rawValue }
+        if let job = jobState(of: application.name) {
+            return jobs[application.name]?.isService == true
+                ? UnitCondition.exited.rawValue : job.rawValue
+        }
         if let bad = [.crashLoop, .failed, .unhealthy].first(where: seen.contains) {
             return bad.rawValue
         }

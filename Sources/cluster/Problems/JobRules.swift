@@ -24,10 +24,10 @@ package struct JobTimes: Equatable, Sendable {
 }
 
 extension ClusterView {
-    /// Nil unless the unit is a started job.
+    /// Nil unless the unit is a started job, or a service that has ended.
     package func jobTimes(of unit: String) -> JobTimes? {
         guard let (record, isScheduled) = currentRun(of: unit), let name = try? UnitName(unit),
-            let desired = desiredStates[unit]
+            let desired = desiredStates[unit], !record.isService || record.ended != 0
         else { return nil }
         let schedule = isScheduled ? UnitSpec(desired.text, of: name).schedule : nil
         let instant = { (seconds: UInt64) in
@@ -43,7 +43,20 @@ extension ClusterView {
 
     func jobFindings(at now: Instant) -> [Finding] {
         jobs.keys.flatMap { unit in
-            [failure(ofJob: unit), delay(ofJob: unit, at: now)].compactMap { $0 }
+            jobs[unit]?.isService == true
+                ? failures(ofService: unit)
+                : [failure(ofJob: unit), delay(ofJob: unit, at: now)].compactMap { $0 }
+        }
+    }
+
+    /// It may have been meant to keep running, so unlike a job it holds a rollout up.
+    private func failures(ofService unit: String) -> [Finding] {
+        jobResults(of: unit).filter { $0.state == .failed }.map { result in
+            let problem = Problem(
+                "unit/\(result.unit)", .unitFailed, .error, .init(.unit, result.unit),
+                "has \(result.summary), and is not restarted",
+                run: "martlet unit restart \(unit.shellWord)")
+            return Finding(problem, since: jobs[unit]?.ended ?? 0)
         }
     }
 

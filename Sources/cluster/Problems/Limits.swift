@@ -14,6 +14,8 @@ enum Limits {
     static let unitStart = Instant.Span.seconds(120)
     /// A unit that has failed must be healthy for this long before its problem ends.
     static let unitSteady = Instant.Span.seconds(10)
+    /// A unit that begins to fail this soon after it was deployed is blamed on that.
+    static let afterDeployment = Instant.Span.seconds(600)
     static let serviceDown = Instant.Span.seconds(10)
     /// By then a machine that has crashed is offline, which explains its tunnels.
     static let tunnelDown = Instant.Span.seconds(10)

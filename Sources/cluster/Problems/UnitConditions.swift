@@ -1,25 +1,6 @@
 package import ClusterModel
+internal import UnitFiles
 internal import Wire
-
-/// How a unit is doing on one machine. The raw value is shown to users.
-package enum UnitCondition: String, CaseIterable, Sendable {
-    /// It is active, and passes its checks if it has any.
-    case healthy
-    case pulling
-    /// systemd is starting it, or is about to.
-    case starting
-    /// It is active, and has not passed its checks yet.
-    case unchecked = "not-ready"
-    case unhealthy
-    case crashLoop = "crash-loop"
-    case failed
-    /// It has ended without a failure.
-    case exited
-    /// It is only loaded, or is being removed.
-    case stopped
-    /// Its machine is offline.
-    case unknown
-}
 
 /// Judges units by their reports and by the checks of their services.
 package struct UnitConditions {
@@ -43,19 +24,19 @@ package struct UnitConditions {
             return view.machines[location.machine] == nil
                 ? .unknown : isWanted ? .starting : .stopped
         }
-        if report.crashLoopSince != 0, isWanted { return .crashLoop }
-        if report.health == .unwell { return .unhealthy }
-        if !report.trouble.isEmpty || report.hopeless { return .failed }
-        if report.active == "failed" || report.awaitsRestart {
-            return isWanted ? .failed : .stopped
+        let reported = report.condition(isWanted: isWanted)
+        guard reported == .healthy || reported == .unchecked else { return reported }
+        if report.remainsAfterExit, mayEnd(unit) { return report.exitCode == 0 ? .exited : .failed }
+        guard let instance = unreadyInstance(of: unit, on: location.machine) else {
+            return reported
         }
-        guard report.active == "active" || report.active == "reloading" else {
-            if !report.pulling.isEmpty { return .pulling }
-            return report.ended ? .exited : isWanted ? .starting : .stopped
-        }
-        let instance = unreadyInstance(of: unit, on: location.machine)
-        if instance?.condition == .failing { return .unhealthy }
-        return instance != nil || report.health == .unproven ? .unchecked : .healthy
+        return instance.condition == .failing ? .unhealthy : .unchecked
+    }
+
+    /// Whether the unit has `Ends=`.
+    func mayEnd(_ unit: String) -> Bool {
+        var specs = SpecCache(view)
+        return specs[unit].map { $0.spec.lifecycle.ending != .never } ?? false
     }
 
     /// A failing one if there is any.

@@ -26,7 +26,7 @@ struct UnitRules {
         var all: [Finding] = []
         for unit in view.unsortedUnits {
             guard let desired = view.desiredStates[view.owner(of: unit)],
-                desired.target == .launched
+                desired.target == .launched, !view.hasEnded(unit)
             else { continue }
             let locations = (view.locations[unit] ?? []).filter { $0.assignment?.target != .gone }
             let found = findings(of: unit, locations)
@@ -79,11 +79,11 @@ struct UnitRules {
     }
 
     private func problem(
-        _ unit: String, id: String? = nil, _ kind: Problem.Kind, _ severity: Problem.Severity,
+        _ unit: String, _ kind: Problem.Kind, _ severity: Problem.Severity,
         _ cause: String, verb: String
     ) -> Problem {
         Problem(
-            id ?? "unit/\(unit)", kind, severity, .init(.unit, unit), cause,
+            "unit/\(unit)", kind, severity, .init(.unit, unit), cause,
             run: "martlet unit \(verb) \(unit.shellWord)")
     }
 
@@ -99,9 +99,14 @@ struct UnitRules {
             after delay: Instant.Span?
         ) -> Finding {
             let cause = "\(state) on '\(location.machine)'" + (detail.isEmpty ? "" : ": \(detail)")
+            let change =
+                [.crashLoop, .unitFailed].contains(kind)
+                ? RecentChange(of: unit, before: since, in: view) : nil
+            let problem = Problem(
+                id, kind, severity, .init(.unit, unit), cause + (change?.remark ?? ""),
+                run: change?.command ?? "martlet unit status \(unit.shellWord)")
             return Finding(
-                problem(unit, id: id, kind, severity, cause, verb: "status").on(location.machine),
-                since: since,
+                problem.on(location.machine), since: since,
                 after: delay
             )
             .excused(if: kind != .crashLoop && reboots.machines.contains(location.machine))
@@ -132,7 +137,7 @@ struct UnitRules {
             let since = report.active == "activating" ? report.since : 0
             return found(
                 .unitNeverHealthy, .error, "has not started", since: since, after: Limits.unitStart)
-        case .exited where !runsToCompletion(unit):
+        case .exited where !runsToCompletion(unit) && !report.remainsAfterExit:
             return found(
                 .unitExited, .warning, "has exited, and is not restarted", since: report.since,
                 after: Limits.unitDown)
@@ -162,9 +167,12 @@ struct UnitRules {
             (isRunning ? "waits for another machine: " : "is pending: ") + verdict.reason,
             verb: "why")
         let delay = verdict.since == 0 ? .seconds(0) : isRunning ? Limits.reaction : Limits.unitDown
-        return Finding(problem, since: verdict.since, after: delay)
-            .excused(
-                if: reboots.isAnyUnderWay || isBeingUpdated(unit) || view.isMoving(unit, at: now))
+        // A unit that must not overlap is pending for as long as it takes to stop.
+        return Finding(
+            problem, since: verdict.since, after: view.isStopping(unit) ? Limits.unitStart : delay
+        )
+        .excused(
+            if: reboots.isAnyUnderWay || isBeingUpdated(unit) || view.isMoving(unit, at: now))
     }
 
     private func unscheduled(_ unit: String) -> Finding {

@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import Plans
+internal import Readiness
 internal import Records
 internal import UnitFiles
 internal import Wire
@@ -21,13 +22,15 @@ struct Deployment {
     private let view: ClusterView
     private let judge: ServiceJudge
     private let now: Instant
+    /// It counts from 1970.
+    private let time: Instant
 
     init(
         _ keys: ProjectKeys, _ record: ProjectRecord, _ view: ClusterView, _ judge: ServiceJudge,
-        _ timers: Timers, at now: Instant
+        _ timers: Timers, at now: Instant, time: Instant
     ) {
         (self.keys, self.record, self.view, self.judge) = (keys, record, view, judge)
-        (self.timers, self.now) = (timers, now)
+        (self.timers, self.now, self.time) = (timers, now, time)
         self.record.services.removeAll { keys.unit(of: $0) == nil }
     }
 
@@ -53,7 +56,7 @@ struct Deployment {
             timers[service.unit] = timer
         }
         let isAnyComing = timers.values.contains {
-            [.pulling, .starting].contains($0.status.state) && $0.failingSince == nil
+            [.pulling, .starting].contains($0.status.state) && !$0.hasFailed
         }
         let isChanging = judged.contains {
             $0.change != .keep && timers[$0.unit]?.status.isReady == false
@@ -111,14 +114,12 @@ struct Deployment {
             $0.unit != service.unit && $0.step != .notApplied
                 && timers[$0.unit]?.status.state != .completed
         }
-        let isOld = service.change == .keep && service.wasFailing
-        let grace =
-            isOld
-            ? Limits.recovery
-            : hasCompany || service.change == .keep ? Limits.failureAmongOthers : Limits.failure
-        return timers[service.unit]?.failure(
-            grace: grace, limit: isOld ? Limits.recovery : nil, at: now
-        ).map { "service '\(service.name)': \($0)" }
+        guard let timer = timers[service.unit] else { return nil }
+        let terms =
+            service.change == .keep && service.wasFailing
+            ? timer.terms.inRecovery
+            : timer.terms.inDeployment(isAlone: !hasCompany && service.change != .keep)
+        return timer.failure(under: terms, at: now).map { "service '\(service.name)': \($0)" }
     }
 
     /// A rollback does not help a service that was failing before, unless another waits for it.
@@ -154,7 +155,7 @@ struct Deployment {
         let key = service.unit + Deployment.replacing
         let timer = timers[key] ?? ServiceTimer(UpdatePolicy(), status, at: now)
         timers[key] = timer
-        guard let failure = timer.failure(grace: Limits.failure, at: now) else { return }
+        guard let failure = timer.failure(under: timer.terms, at: now) else { return }
         fail(service, "service '\(service.name)': \(failure)")
     }
 
@@ -194,11 +195,16 @@ struct Deployment {
                 guard judge.isGone(service.unit, isStrict: false) else { return }
                 continue
             }
-            guard !timer.status.isReady else { continue }
-            let failure = timer.failure(grace: Limits.failureAmongOthers, at: now)
-            guard let cause = failure ?? (service.wasFailing ? timer.status.detail : nil) else {
-                return
-            }
+            if service.change == .keep ? timer.status.isReady : timer.isSteady(at: now) { continue }
+            // One that was down before may only have been on its way, so it gets time unless it fails.
+            let isStillFailing = service.wasFailing && timer.status.state >= .failing
+            let terms =
+                service.wasFailing
+                ? timer.terms.inRecovery : timer.terms.inDeployment(isAlone: false)
+            guard
+                let cause = isStillFailing
+                    ? timer.status.detail : timer.failure(under: terms, at: now)
+            else { return }
             unhealthy.append("service '\(service.name)': \(cause.isEmpty ? "not healthy" : cause)")
         }
         finish(.rolledBack, unhealthy: unhealthy) { [view] in
@@ -246,6 +252,11 @@ struct Deployment {
     /// Nil destroys the unit.
     private mutating func write(_ state: ProjectUnitState?, at index: Int, as step: ServiceStep) {
         guard let name = keys.unit(of: record.services[index]) else { return }
+        let runs = EarlierRun(of: record.services[index], name, in: view)
+        if step == .restored, runs.hasLastingEffects {
+            record.completed.append(record.services[index].name)
+        }
+        record.services[index].earlierRun = runs.known?.encoded ?? []
         record.services[index].step = step
         record.services[index].earlierUpdate = view.rollingUpdates[name.description]?.since ?? 0
         let key = SystemKeys.units + Array(name.description.utf8)
@@ -253,18 +264,32 @@ struct Deployment {
             operations += [.delete(key), UnitRemoval.deletionOfDigests(of: name)]
             return
         }
-        operations.append(
-            .put(key, state.applied(to: view.desiredStates[name.description]).encoded))
+        var desired = state.applied(to: view.desiredStates[name.description])
+        desired.earlierRun =
+            step == .restored || state == view.projectUnits[name.description]?.before
+            ? runs.restored(at: time) : nil
+        operations.append(.put(key, desired.encoded))
     }
 
     private mutating func finish(
         _ phase: ProjectPhase, unhealthy: [String], dropping isGone: (ProjectService) -> Bool
     ) {
         (record.phase, record.unhealthy) = (phase, unhealthy.joined(separator: "; "))
-        record.services = record.services.filter { !isGone($0) }.map {
-            ProjectService(name: $0.name, unit: $0.unit, dependencies: $0.dependencies)
-        }
+        record.services = record.services.filter { !isGone($0) }.map(settled)
         operations.append(keys.deletionOfTexts)
+    }
+
+    /// What the record keeps of a service once the deployment has ended.
+    private func settled(_ service: ProjectService) -> ProjectService {
+        var kept = ProjectService(
+            name: service.name, unit: service.unit, dependencies: service.dependencies)
+        let texts = view.projectUnits[service.unit]
+        if texts?.wanted?.text == texts?.before?.text {
+            (kept.changedIn, kept.changedAt) = (service.changedIn, service.changedAt)
+        } else if record.phase == .deployed {
+            (kept.changedIn, kept.changedAt) = (record.version, time.nanoseconds)
+        }
+        return kept
     }
 }
 

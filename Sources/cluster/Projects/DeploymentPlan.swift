@@ -66,7 +66,9 @@ package struct DeploymentPlan {
         (self.view, record) = (view, previous)
         try checkCluster()
         let judge = ServiceJudge(view)
-        entries = request.services.map { entry(for: $0, judge) }
+        entries = request.services.map {
+            entry(for: $0, isNamed: request.named.contains($0.name), judge)
+        }
         restartDependents(request)
         addOthers(request, judge)
         try findReplaced()
@@ -119,12 +121,18 @@ package struct DeploymentPlan {
             name: service.name, unit: service.unit, dependencies: service.dependencies)
         let earlier = previous.isActive ? previous.services.first { $0.unit == service.unit } : nil
         service.wasFailing = earlier?.wasFailing ?? !judge.status(of: service).isReady
+        if let known = previous.services.first(where: { $0.unit == service.unit }) {
+            service.earlierRun = known.earlierRun
+            (service.changedIn, service.changedAt) = (known.changedIn, known.changedAt)
+        }
         return Entry(
             service: service, name: name, stored: view.state(ofUnit: service.unit), wanted: wanted,
             before: baseline(of: service.unit))
     }
 
-    private func entry(for request: DeploymentRequest.Service, _ judge: ServiceJudge) -> Entry {
+    private func entry(for request: DeploymentRequest.Service, isNamed: Bool, _ judge: ServiceJudge)
+        -> Entry
+    {
         let service = ProjectService(
             name: request.name, unit: request.unit.description, dependencies: request.dependencies)
         let stored = view.state(ofUnit: service.unit)
@@ -133,21 +141,38 @@ package struct DeploymentPlan {
         var wanted = ProjectUnitState(
             text: request.text, target: (runs ? UnitTarget.launched : .inactive).rawValue,
             restarts: stored?.restarts ?? 0)
-        // Another number of instances alone does not restart those that run.
-        if let stored, stored.text != wanted.text,
-            DeploymentPlan.withoutCount(stored.text) == DeploymentPlan.withoutCount(wanted.text),
-            runs
-        {
-            (wanted.text, wanted.count) = (stored.text, UInt32(spec.count ?? 0))
+        if let stored, stored.text != wanted.text, runs, mayKeep(stored, for: request, spec) {
+            let isSameCount =
+                stored.count == 0 && UnitSpec(stored.text, of: request.unit).count == spec.count
+            (wanted.text, wanted.count) = (stored.text, isSameCount ? 0 : UInt32(spec.count ?? 0))
         }
-        if wanted == stored, spec.schedule == nil, view.jobState(of: service.unit) == .failed {
+        if wanted == stored, spec.schedule == nil,
+            let run = view.currentRun(of: service.unit)?.record,
+            run.ended != 0 || run.isService, isNamed || !run.failed.isEmpty
+        {
+            // It starts anyway, so it takes what was held back from it.
+            if run.isService { (wanted.text, wanted.count) = (request.text, 0) }
             wanted.restarts += 1
         }
         return entry(service, request.unit, wanted: wanted, judge)
     }
 
-    private static func withoutCount(_ text: String) -> [Substring] {
-        text.split(separator: "\n").filter { !$0.hasPrefix("Count=") }
+    /// Another number of instances alone restarts none. Nor does an `[X-Lifecycle]` that changes
+    /// nothing, or that would run again what has ended.
+    private func mayKeep(
+        _ stored: ProjectUnitState, for request: DeploymentRequest.Service, _ spec: UnitSpec
+    ) -> Bool {
+        let settings = [stored.text, request.text].map { text in
+            UnitFile(text).settings.filter {
+                $0.section != LifecycleOptions.section
+                    && ($0.section, $0.key) != ("X-Martlet", "Count")
+            }.map { [$0.section, $0.key, $0.value] }
+        }
+        var kept = UnitSpec(stored.text, of: request.unit)
+        kept.count = spec.count
+        let hasEnded =
+            view.jobState(of: request.unit.description) != nil && spec.lifecycle.ending != .never
+        return settings[0] == settings[1] && (kept.lifecycle == spec.lifecycle || hasEnded)
     }
 
     private mutating func restartDependents(_ request: DeploymentRequest) {
@@ -187,7 +212,10 @@ package struct DeploymentPlan {
                 guard let wanted = new.wanted else { continue }
                 let ours = UnitSpec(wanted.text, of: new.name)
                 let shared = ours.volumes.first(where: theirs.volumes.contains)
-                if old.wanted == nil, shared != nil || !ports.isDisjoint(with: ours.ports) {
+                let stopsFirst = new.service.name == old.service.name && !ours.lifecycle.overlaps
+                if old.wanted == nil,
+                    stopsFirst || shared != nil || !ports.isDisjoint(with: ours.ports)
+                {
                     entries[index].service.replaces.append(old.service.unit)
                 } else if let shared, new.stored == nil {
                     throw .failed(

@@ -63,7 +63,9 @@ package struct DeploymentProgress: Equatable {
             : record.unhealthy.isEmpty
                 ? "It is back at its previous version, and healthy"
                 : "It is back at its previous version, but is not healthy: \(record.unhealthy)"
-        return .failed("cannot deploy '\(project)': \(record.cause). \(result)", log: record.log)
+        return .failed(
+            "cannot deploy '\(project)': \(record.cause). \(result)\(record.lastingEffects)",
+            log: record.log)
     }
 
     private static func line(

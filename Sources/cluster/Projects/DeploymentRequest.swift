@@ -29,6 +29,8 @@ package struct DeploymentRequest {
     package var unselected: Set<String> = []
     /// Services that the file no longer has are removed.
     package var removesOrphans = false
+    /// The services that the operator has named. Those that have ended run again.
+    package var named: Set<String> = []
     package var secrets = ProjectSecrets()
 
     package init(_ project: String, _ services: [Service]) {

@@ -41,7 +41,8 @@ package struct ProjectController {
         return active.compactMap { name, record in
             let key = "\(name)/\(record.id)/\(record.phase)"
             var deployment = Deployment(
-                ProjectKeys(project: name), record, view, judge, earlier[key] ?? [:], at: now)
+                ProjectKeys(project: name), record, view, judge, earlier[key] ?? [:], at: now,
+                time: time)
             deployment.advance()
             timers[key] = deployment.timers
             guard var next = deployment.result, next != record else {

@@ -10,11 +10,12 @@
 /// Invariants:
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
+/// - A rollback starts no job, and no service that had ended.
 /// - A unit never runs beside the one whose volumes or ports it takes over.
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
-/// Imports: `Problems`, `Plans`, `Placement`, `Records`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`,
-/// `Base`. Never: the store, files, clocks.
+/// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
+/// `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
 package import ClusterModel
 internal import Records
 package import UnitFiles
@@ -51,13 +52,19 @@ extension ProjectRecord {
         phase == .rollingBack ? "rolling-back" : phase == .rolledBack ? "rolled-back" : "\(phase)"
     }
 
+    /// A further sentence on what a rollback has not undone; empty if there is nothing.
+    var lastingEffects: String {
+        guard !completed.isEmpty else { return "" }
+        return ". '\(completed.joined(separator: "', '"))' had run, and the effects stay"
+    }
+
     /// One line on the latest deployment.
     package var summary: String {
         switch phase {
         case .deploying: "version \(version) is being deployed"
         case .deployed: services.isEmpty ? "it is down" : "version \(version) is deployed"
         case .rollingBack: "version \(version) is being rolled back: \(cause)"
-        case .rolledBack: "version \(version) was rolled back: \(cause)"
+        case .rolledBack: "version \(version) was rolled back: \(cause)\(lastingEffects)"
         case .removing: "it is being removed"
         case .unrecognized: "a later release is changing it"
         }

@@ -3,6 +3,7 @@ internal import ClusterModel
 internal import Plans
 internal import Problems
 internal import UnitFiles
+internal import Volumes
 internal import Wire
 
 /// How far a service is on its way to its stored unit file.
@@ -37,6 +38,8 @@ struct ServiceStatus: Equatable, Sendable {
     var healthy = 0
     var desired = 0
     var isScheduled = false
+    /// The automatic restarts of the instances that have the stored file.
+    var restarts: UInt64 = 0
 
     var isReady: Bool { state <= .healthy }
 }
@@ -102,6 +105,10 @@ struct ServiceJudge {
         status.unready = status.state == .started ? "\(status.unit)/\(status.machine)" : nil
         status.state = all.map(\.state).max() ?? .completed
         (status.healthy, status.desired) = (own.count(where: \.isReady), own.count)
+        status.restarts = units.flatMap { view.currentLocations($0.description) }.compactMap(
+            \.report
+        )
+        .filter { $0.hash == desired.hash }.reduce(0) { $0 + UInt64($1.automaticRestarts) }
         addUpdate(of: name, service, to: &status)
         return status
     }
@@ -117,6 +124,7 @@ struct ServiceJudge {
     /// One status for an instance, or one for each machine of a global unit.
     private func statuses(of unit: String, _ desired: UnitWish, _ spec: UnitSpec) -> [ServiceStatus]
     {
+        if let state = view.endState(of: unit) { return [status(of: unit, after: state)] }
         let places = view.currentLocations(unit).filter {
             $0.report != nil || view.machines[$0.machine] != nil
         }
@@ -125,7 +133,7 @@ struct ServiceJudge {
         // A unit that moves has two places.
         let best = all.min { $0.state < $1.state }
         if let reason = view.verdicts[unit]?.reason, best == nil || best?.state == .starting {
-            return [ServiceStatus(state: .failing, detail: "'\(unit)' is pending: \(reason)")]
+            return [status(of: unit, pending: reason)]
         }
         return [best ?? ServiceStatus(state: .starting, detail: "'\(unit)' waits for a machine")]
     }
@@ -150,12 +158,16 @@ struct ServiceJudge {
         }
         let detail = conditions.detail(of: unit, place)
         switch conditions.condition(of: unit, place) {
+        // The end of a service counts once it is in the store.
+        case .exited where report.remainsAfterExit: return status(.starting, "has exited")
+        case .exited where spec.lifecycle.ending != .never: return status(.failing, "was stopped")
         case .exited: return ServiceStatus(state: .completed)
         case .healthy:
             return !spec.usesServiceChecks
                 || registered?.contains("\(unit)/\(place.machine)") != false
                 ? ServiceStatus(state: .healthy) : status(.started, "is not registered yet")
-        case .crashLoop where report.passesChecks: return status(.started, "is recovering", detail)
+        case .crashLoop where report.isActive && [.well, .unchecked].contains(report.health):
+            return status(.started, "is recovering", detail)
         case .crashLoop, .failed: return status(.failing, "keeps failing", detail)
         // The previous container still runs if the new one's image cannot be pulled.
         case .unhealthy where !report.trouble.isEmpty:
@@ -163,6 +175,24 @@ struct ServiceJudge {
         case .unchecked, .unhealthy: return status(.started, "is not healthy", detail)
         case .pulling, .starting, .stopped, .unknown: return status(.starting, "is starting")
         }
+    }
+
+    /// A unit that waits for its own stop, or for the move of its data, has not failed.
+    private func status(of unit: String, pending reason: String) -> ServiceStatus {
+        let isMoving =
+            view.isStopping(unit)
+            || view.volumes?.contains { $0.unit == unit && (!$0.movingTo.isEmpty || $0.resumes) }
+                == true
+        return ServiceStatus(
+            state: isMoving ? .starting : .failing, detail: "'\(unit)' is pending: \(reason)")
+    }
+
+    private func status(of unit: String, after end: ClusterView.JobState) -> ServiceStatus {
+        guard end == .failed else { return ServiceStatus(state: .completed) }
+        let result = view.jobResults(of: unit).first
+        return ServiceStatus(
+            state: .failed, detail: "'\(unit)' \(result?.summary ?? "failed")", unit: unit,
+            machine: result?.machine ?? "")
     }
 
     /// Instances beyond the count: those of an update's `surge`, and those that it has left behind.
@@ -220,7 +250,7 @@ struct ServiceJudge {
         }
         for unit in units.map(\.description) {
             if let reason = view.verdicts[unit]?.reason {
-                return ServiceStatus(state: .failing, detail: "'\(unit)' is pending: \(reason)")
+                return status(of: unit, pending: reason)
             }
             guard let place = view.currentLocations(unit).first(where: { $0.report != nil }) else {
                 continue

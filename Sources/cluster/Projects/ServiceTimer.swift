@@ -1,31 +1,31 @@
 internal import Base
 internal import Placement
+internal import Readiness
 internal import UnitFiles
 
-/// How long a service has been in its states, as one leader has seen it.
+/// Gives a service's states to its `ReadinessTimer`, and puts a failure into words.
 struct ServiceTimer {
     private(set) var status: ServiceStatus
     /// The last instance that was down or not healthy. It may have left its machine since.
     private(set) var suspect: ServiceStatus?
-    private let policy: UpdatePolicy
+    private var timer: ReadinessTimer
     /// How long an instance may fail its container's check; nil if only the deadline counts.
     private let checkLimit: Instant.Span?
-    private var lastProgress: Instant
+
     /// The instance that runs and is not healthy yet, and since when.
     private var unready: (unit: String, since: Instant)?
     private var mostHealthy = 0
     private var startedSince: Instant?
-    private var readySince: Instant?
-    /// A service that is restarted looks well for a moment, so only a steady one has recovered.
-    private(set) var failingSince: Instant?
+
+    var terms: ReadinessTerms { timer.terms }
+    var hasFailed: Bool { timer.failingSince != nil }
 
     init(
         _ policy: UpdatePolicy, checkLimit: Instant.Span? = nil, _ status: ServiceStatus,
         at now: Instant
     ) {
-        (self.policy, self.checkLimit, self.status, lastProgress) = (
-            policy, checkLimit, status, now
-        )
+        (self.checkLimit, self.status) = (checkLimit, status)
+        timer = ReadinessTimer(policy.terms, at: now)
     }
 
     /// The time after which Docker calls a container unhealthy. An explicit `deadline` replaces it.
@@ -55,53 +55,59 @@ struct ServiceTimer {
         {
             suspect = status
         }
-        readySince = status.isReady ? readySince ?? now : nil
+        timer.observe(status.state.observation, restarts: status.restarts, at: now)
         startedSince = status.state <= .busy ? startedSince ?? now : nil
         if unready?.unit != status.unready { unready = status.unready.map { ($0, now) } }
-        if status.state == .failing { failingSince = failingSince ?? now }
-        if isSteady(at: now) { (failingSince, suspect) = (nil, nil) }
-        if [.pulling, .busy].contains(status.state) || status.healthy > mostHealthy
-            || isSteady(at: now)
-        {
-            lastProgress = now
-        }
+        if isSteady(at: now) { suspect = nil }
+        if status.healthy > mostHealthy { timer.noteProgress(at: now) }
         mostHealthy = max(mostHealthy, status.healthy)
     }
 
     /// Another service, which this one may need, is still on its way.
-    mutating func excuseFailure(at now: Instant) { failingSince = failingSince.map { _ in now } }
+    mutating func excuseFailure(at now: Instant) { timer.excuseFailure(at: now) }
 
     /// Its time begins again.
     mutating func restart(at now: Instant) {
-        lastProgress = now
+        timer.noteProgress(at: now)
         excuseFailure(at: now)
     }
 
     /// It has been healthy for as long as its `Update=` asks.
-    func isSteady(at now: Instant) -> Bool {
-        status.state == .completed || readySince.map { now.since($0) >= policy.healthy } ?? false
-    }
+    func isSteady(at now: Instant) -> Bool { timer.verdict(at: now) == .passed }
 
     func hasStarted(at now: Instant) -> Bool {
         status.isReady || startedSince.map { now.since($0) >= Limits.startedDependency } ?? false
     }
 
-    /// Why it is given up; nil while it may still become healthy. `limit` replaces its deadline.
-    func failure(grace: Instant.Span, limit: Instant.Span? = nil, at now: Instant) -> String? {
+    /// Why it is given up; nil while it may still become healthy.
+    func failure(under terms: ReadinessTerms, at now: Instant) -> String? {
         guard !status.isReady else { return nil }
-        let hasKeptFailing = status.state == .failing && now.since(failingSince ?? now) >= grace
-        if hasKeptFailing { return status.detail }
-        if status.state == .failed {
-            return suspect?.state == .failing ? suspect?.detail : status.detail
-        }
-        if let checkLimit, let unready, now.since(unready.since) >= checkLimit {
+        switch timer.verdict(at: now, under: terms) {
+        case .failed(.keptFailing): return status.detail
+        case .failed(.failed): return suspect?.state == .failing ? suspect?.detail : status.detail
+        case .failed(.deadline):
+            return "not healthy after \(terms.deadline?.words ?? "")"
+                + (status.detail.isEmpty ? "" : "; \(status.detail)")
+        case .waiting, .passed:
+            guard let checkLimit, let unready, now.since(unready.since) >= checkLimit else {
+                return nil
+            }
             return
                 "not healthy after \(checkLimit.words), which is what 'start_period' and 'retries' "
                 + "allow; \(status.detail)"
         }
-        let deadline = limit ?? policy.deadline
-        guard now.since(lastProgress) >= deadline else { return nil }
-        return "not healthy after \(deadline.words)"
-            + (status.detail.isEmpty ? "" : "; \(status.detail)")
+    }
+}
+
+extension ServiceStatus.State {
+    fileprivate var observation: ReadinessTimer.Observation {
+        switch self {
+        case .completed: .ended
+        case .healthy: .ready
+        case .started, .starting: .starting
+        case .busy, .pulling: .busy
+        case .failing: .failing
+        case .failed: .failed
+        }
     }
 }

@@ -19,7 +19,7 @@ extension UnitWish {
             }
         return Controller.DesiredState(
             Controller.Edition(text, restarts: restarts), target: target, count: Int(count),
-            approved: approved, paused: paused)
+            approved: approved, paused: paused, earlierRun: earlierRun?.progress)
     }
 }
 
@@ -73,8 +73,10 @@ extension JobRecord {
             due: run, version: version, through: Int(through), beyond: beyond.map(Int.init),
             failed: failed.map(Int.init), ended: ended / 1_000_000_000,
             attempts: attempts.map {
-                Run.Attempt(instance: Int($0.instance), machine: $0.machine, reason: $0.reason)
-            })
+                Run.Attempt(
+                    instance: Int($0.instance), machine: $0.machine, reason: $0.reason,
+                    exitCode: $0.exitCode)
+            }, isService: isService)
     }
 
     package init(_ run: Run) {
@@ -83,8 +85,10 @@ extension JobRecord {
             beyond: run.beyond.map(Int64.init), failed: run.failed.map(Int64.init),
             ended: run.ended * 1_000_000_000,
             attempts: run.attempts.map {
-                JobAttempt(instance: Int64($0.instance), machine: $0.machine, reason: $0.reason)
-            })
+                JobAttempt(
+                    instance: Int64($0.instance), machine: $0.machine, reason: $0.reason,
+                    exitCode: $0.exitCode)
+            }, isService: run.isService)
     }
 }
 

@@ -56,6 +56,7 @@ extension ClusterView {
             let unitSpec = UnitSpec(UnitFile(desiredStates[text]!.text), of: unit, &faults)
             // Only the leading scheduler knows which instances of a job should run.
             guard faults.isEmpty, !unitSpec.isJob else { continue }
+            if let run = jobs[text] { Completions.add(run.progress, of: unit, to: &placement) }
             placement.set(unit: unit, desiredStates[text]!.placementState(unitSpec))
         }
         return placement

@@ -34,6 +34,7 @@ extension Assignment {
         var desired = Reconciler.DesiredUnit(
             text: text, target: Placement.Target(target), restarts: restarts)
         desired.isStarted = started
+        desired.exitCode = ended ? exitCode : nil
         return desired
     }
 
@@ -41,7 +42,8 @@ extension Assignment {
         self.init(
             text: desired.text, target: AssignmentTarget(desired.target),
             restarts: desired.restarts,
-            started: desired.isStarted)
+            started: desired.isStarted, ended: desired.exitCode != nil,
+            exitCode: desired.exitCode ?? 0)
     }
 }
 
@@ -93,8 +95,13 @@ extension UnitReport {
     package var condition: Placement.Condition {
         if hopeless { return .hopeless }
         if ended { return .ended }
-        guard Reconciler.SystemdState(active: active, sub: sub).isUp else { return .down }
-        return health == .unwell || health == .unproven ? .unwell : .up
+        return passesChecks ? .up : isActive ? .unwell : .down
+    }
+
+    /// Nil unless its process has exited, and is not started again on this machine.
+    package var exit: ProcessExit? {
+        remainsAfterExit || hopeless
+            ? ProcessExit(code: exitCode, time: since / 1_000_000_000) : nil
     }
 
     package init(_ report: Reconciler.Report, since: UInt64) {
@@ -102,7 +109,8 @@ extension UnitReport {
             active: report.state.active, sub: report.state.sub, hash: report.hash, since: since,
             trouble: report.trouble.isEmpty ? report.health.complaint : report.trouble,
             hopeless: report.isHopeless, restarts: report.restarts,
-            health: UnitHealth(report.health), ended: report.hasEnded, failure: report.failure)
+            health: UnitHealth(report.health), ended: report.hasEnded, failure: report.failure,
+            exitCode: report.exitCode)
     }
 }
 

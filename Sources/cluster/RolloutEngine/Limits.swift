@@ -9,10 +9,6 @@ package enum RolloutLimits {
     static let settle: UInt64 = 5
     /// After the store or the scheduler was down, the machines renew their reports in this time.
     static let freshReports: UInt64 = 15
-    /// How long a problem must last to fail a step. After an outage, the units that depend on the
-    /// absent one need time to recover.
-    static let failing: UInt64 = 30
-    static let failingAfterOutage: UInt64 = 180
     /// For the applications to become healthy, not counting the soak.
     static let verification: UInt64 = 600
     /// For a download, a drain, the disruption budget, and a machine that is offline or on hold.

@@ -108,7 +108,8 @@ extension RolloutPlan {
         for move in entry.moves {
             switch move {
             case .moves(let unit, _) where entry.outages.contains(unit):
-                warnings.append("'\(unit)' is down while it moves off '\(name)': it is exclusive")
+                warnings.append(
+                    "'\(unit)' is down while it moves off '\(name)': it never runs twice")
             case .staysWithData(let unit, let volume): keep(unit, with: volume, on: name)
             case .stays(let unit, let reason) where entry.outages.contains(unit):
                 guard options.drainTimeout == nil, !isAlone else {

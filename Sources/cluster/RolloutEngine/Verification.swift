@@ -2,6 +2,7 @@ internal import Base
 internal import ClusterModel
 internal import Placement
 internal import Problems
+internal import Readiness
 internal import Records
 internal import Wire
 
@@ -33,8 +34,19 @@ extension RolloutController {
 
     private mutating func hasLasted() -> Bool {
         if rollout.failingSince == 0 { rollout.failingSince = time }
-        let limit = rollout.hasOutage ? RolloutLimits.failingAfterOutage : RolloutLimits.failing
-        return time >= rollout.failingSince + limit
+        let timer = timer(after: .failing, since: rollout.failingSince, soak: soak)
+        return timer.verdict(at: .zero + .seconds(time)) != .waiting
+    }
+
+    /// The record keeps what the timer has seen, so that it outlives a leader.
+    private func timer(after seen: ReadinessTimer.Observation, since: UInt64, soak: UInt64)
+        -> ReadinessTimer
+    {
+        let start = Instant.zero + .seconds(since)
+        var timer = ReadinessTimer(
+            .rollout(soak: .seconds(soak), afterOutage: rollout.hasOutage), at: start)
+        timer.observe(seen, at: start)
+        return timer
     }
 
     private mutating func blame(_ problem: Problem) {
@@ -81,11 +93,12 @@ extension RolloutController {
         }.sorted { ($0.unit, $0.place.machine) < ($1.unit, $1.place.machine) }
     }
 
-    /// A cloud-config moves no unit. A second copy of a service's only unit would take half of its
-    /// writes, and one of the two would then be discarded.
-    private var judgedInPlace: [String] {
+    /// A cloud-config moves no unit. A second copy of an application's only instance would take half
+    /// of its writes, and one of the two would then be discarded.
+    private var judgedInPlace: Set<String> {
         guard rollout.kind == .config else { return [] }
-        return cluster.instances.keys.map(\.unit).filter { $0.templateName == nil }
+        let instances = Dictionary(grouping: cluster.locations.keys, by: \.application)
+        return Set(instances.filter { $0.value.count == 1 }.keys)
     }
 
     /// A drained machine proves nothing, so each application that has not run on a changed machine
@@ -99,14 +112,14 @@ extension RolloutController {
             rollout.trials = possible(trial.map { [[$0]] } ?? [])
             return
         }
-        let tried = proven.union(waveUnits.map(\.unit.application)).union(judgedInPlace)
+        let tried = proven.union(waveUnits.map(\.unit.application))
         let untried = cluster.locations.keys.sorted().filter {
             !tried.contains($0.application) && !known.contains("unit/\($0)")
         }
         let wanted = untried.map { unit in
             wave.map { RolloutTrial(unit: unit, machine: $0) }.filter { !known.contains($0.id) }
         }
-        rollout.trials = possible(wanted)
+        rollout.trials = possible(wanted, isFirst: true)
     }
 
     /// The scheduler moves a failing unit away, which ends its problem. So it is tried there again.
@@ -127,20 +140,21 @@ extension RolloutController {
         {
             rollout.knownProblems += banned.map(\.id)
         } else {
-            let suspect = RolloutSuspect(machine: first.machine, unit: first.unit)
-            blame(suspect, "unit '\(first.unit)' kept failing there, and has moved away")
+            blame(ban: first)
         }
     }
 
     /// One trial for each application at most: the first of its choices that the scheduler would start.
-    private func possible(_ choices: [[RolloutTrial]]) -> [RolloutTrial] {
+    /// A move is an outage, so only a release makes one, and never to repeat a failure.
+    private func possible(_ choices: [[RolloutTrial]], isFirst: Bool = false) -> [RolloutTrial] {
         guard !choices.isEmpty else { return [] }
         var rehearsal = Rehearsal(cluster.placement())
-        var (trials, counts, taken) = ([RolloutTrial](), [String: Int](), Set<String>())
+        var (trials, counts, taken) = ([RolloutTrial](), [String: Int](), judgedInPlace)
         for trial in choices.joined()
         where !taken.contains(trial.unit.application)
             && counts[trial.machine, default: 0] < RolloutLimits.trials
-            && rehearsal.startTrial(of: trial.unit, on: trial.machine)
+            && rehearsal.startTrial(
+                of: trial.unit, on: trial.machine, mayMove: isFirst && rollout.kind == .release)
         {
             trials.append(trial)
             counts[trial.machine, default: 0] += 1
@@ -161,7 +175,8 @@ extension RolloutController {
         guard rollout.phase != .halted else { return }
         if time >= rollout.stepSince + RolloutLimits.trialStart { dropImpossibleTrials() }
         guard !rollout.rollingBack else { return retrySuspect() }
-        retryBannedUnits()
+        judgeMoves()
+        if !rollout.rollingBack { retryBannedUnits() }
         guard !rollout.rollingBack, rollout.phase != .halted else { return }
         let machines = Set(verifying + rollout.trials.map(\.machine))
         if let problem = findings.suspect ?? findings.obstacle ?? findings.first(on: machines) {
@@ -177,12 +192,30 @@ extension RolloutController {
         awaitSoak()
     }
 
+    /// A unit that has moved for its trial leaves again if it keeps failing, and may then work.
+    private mutating func judgeMoves() {
+        let (bans, conditions) = (cluster.banList, UnitConditions(cluster))
+        let failed = rollout.trials.first { trial in
+            bans.contains(trial) && !findings.updating.contains(trial.unit.application)
+                && possible([[trial]]).isEmpty
+                && cluster.currentLocations(trial.unit).contains {
+                    conditions.condition(of: trial.unit, $0) == .healthy
+                }
+        }
+        if let failed, findings.obstacle == nil { blame(ban: failed) }
+    }
+
+    private mutating func blame(ban: RolloutTrial) {
+        let suspect = RolloutSuspect(machine: ban.machine, unit: ban.unit)
+        blame(suspect, "unit '\(ban.unit)' kept failing there, and has moved away")
+    }
+
     /// The cluster has changed since they were chosen: a unit was stopped, or a machine cordoned.
     private mutating func dropImpossibleTrials() {
         let waiting = rollout.trials.filter {
             place(of: $0) == nil && cluster.machines[$0.machine] != nil
         }
-        let kept = possible(waiting.map { [$0] })
+        let kept = possible(waiting.map { [$0] }, isFirst: true)
         rollout.trials.removeAll { waiting.contains($0) && !kept.contains($0) }
     }
 
@@ -195,6 +228,7 @@ extension RolloutController {
         let conditions = UnitConditions(cluster)
         let unstarted = rollout.trials.first { trial in
             place(of: trial).map { conditions.condition(of: trial.unit, $0) } != .healthy
+                && !cluster.hasEnded(trial.unit)
                 && cluster.locations[trial.unit]?.contains { $0.report?.ended == true } != true
         }
         if let trial = unstarted {
@@ -216,7 +250,8 @@ extension RolloutController {
             !rollout.trials.isEmpty || units.contains { !proven.contains($0.unit.application) }
         let span = isNew ? soak : min(soak, RolloutLimits.settle)
         let end = max(
-            rollout.healthySince + span,
+            timer(after: .ready, since: rollout.healthySince, soak: span).due.nanoseconds
+                / 1_000_000_000,
             (inputs.watchedSince ?? time) + min(span, RolloutLimits.freshReports))
         guard time < end else { return pass() }
         let subject =

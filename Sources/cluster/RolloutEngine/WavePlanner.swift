@@ -105,7 +105,9 @@ struct WavePlanner {
             switch move {
             case .moves(let unit, _):
                 state.moving.insert(unit)
-                if specs[unit]?.spec.isExclusive == true { entry.outages.append(unit) }
+                if let stored = specs[unit], !stored.desired.lifecycle(stored.spec).overlaps {
+                    entry.outages.append(unit)
+                }
             case .staysWithData(let unit, _):
                 state.survey.unitsWithData.insert(unit)
                 entry.outages.append(unit)

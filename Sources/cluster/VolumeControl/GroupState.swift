@@ -21,7 +21,7 @@ extension ClusterView {
     package func runningUnits(of group: VolumeGroup) -> [String] {
         group.data.units.filter { unit in
             guard group.specs[unit]?.isJob == false, let desired = desiredState(of: unit),
-                desired.target == .launched, let name = UnitName(exactly: unit)
+                desired.target == .launched, !hasEnded(unit), let name = UnitName(exactly: unit)
             else { return false }
             return desiredStates[unit] != nil || desired.covers(name)
         }

@@ -10,14 +10,14 @@ extension SystemdBus {
         enableSignals()
     }
 
-    /// Makes `onUnit` report why a service failed. Call it before `subscribe`.
+    /// Makes `onUnit` report how a service has ended. Call it before `subscribe`.
     ///
     /// A query would be too late, since an automatic restart resets the result.
     package func watchFailures() {
         guard signals.insert(.failures).inserted else { return }
         matchChanges(of: "Service") { [weak self] signal in
             signal.skip("s")
-            self?.lastFailure = UnitStatus(properties: signal).failure.map { (signal.path, $0) }
+            self?.lastService = (signal.path, UnitStatus(properties: signal))
         }
     }
 
@@ -80,7 +80,9 @@ extension SystemdBus {
         guard let name = SystemdBus.name(of: signal.path) else { return }
         _ = signal.text()
         var unit = Unit(name: name, active: "", sub: "")
-        if let last = lastFailure.take(), last.path == signal.path { unit.failure = last.text }
+        if let last = lastService.take(), last.path == signal.path {
+            (unit.failure, unit.exit) = (last.status.failure ?? "", last.status.exit)
+        }
         signal.dictionary { key in
             switch key {
             case "ActiveState": unit.active = signal.variant() ?? ""

@@ -32,7 +32,7 @@ internal import Glibc
     var jobs = JobTracker<Completion<String>>()
     var signals: Set<Signals> = []
     /// systemd signals a service's properties directly before those of its unit.
-    var lastFailure: (path: String, text: String)?
+    var lastService: (path: String, status: UnitStatus)?
 
     private enum State {
         case open

@@ -9,6 +9,8 @@ extension SystemdBus {
         package var sub: String
         /// Why a service last failed; see `watchFailures`.
         package var failure = ""
+        /// How its main process last ended; nil in a listing.
+        package var exit: ExitStatus?
 
         package init(name: String, active: String, sub: String) {
             self.name = name

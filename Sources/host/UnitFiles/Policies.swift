@@ -1,18 +1,18 @@
 package import Base
 
-/// How instances of a template get another text: `Update=`.
+/// How a rolling update proceeds: `Update=`.
 package struct UpdatePolicy: Equatable, Sendable {
-    /// So many may be away at the same time.
+    /// The instances that are updated at a time.
     package var parallel = 1
-    /// So many more than `Count=` may run meanwhile, each new one before an old one goes.
+    /// The instances that run in addition to `Count=` during the update.
     package var surge = 0
-    /// So many get it first, and the others wait until somebody says that it is good; 0: nobody is asked.
+    /// The instances that are updated before the rest waits for approval; 0 for no approval.
     package var canary = 0
-    /// Who has been up and well for so long counts as good: what ends at once was up for a moment, too.
+    /// How long an updated instance must stay healthy.
     package var healthy = Instant.Span.seconds(2)
-    /// Who is not good by then has failed.
+    /// An instance that has not done so by then has failed.
     package var deadline = Instant.Span.seconds(300)
-    /// When one has failed, all go back to the text before.
+    /// After a failure, all instances return to the previous unit file.
     package var reverts = false
 
     package init() {}
@@ -68,7 +68,11 @@ package struct HealthPolicy: Equatable, Sendable {
     /// The unit's `[X-Service]` sections, if their checks apply instead of `check`.
     package private(set) var serviceSections: String?
 
-    package init(servicesOf file: UnitFile) {
+    /// The unit runs a container that has no check, and that must first survive its start.
+    package private(set) var watchesContainer = false
+
+    package init(servicesOf file: UnitFile, watchesContainer: Bool = false) {
+        self.watchesContainer = watchesContainer
         check = ""
         serviceSections = file.serviceSections
     }

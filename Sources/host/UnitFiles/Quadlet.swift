@@ -213,7 +213,9 @@ package struct Quadlet {
         if spec.image != nil { lines.append(("Container", "Image=${\(UnitSpec.imageVariable)}")) }
         if !values("HealthCmd").isEmpty { addDefault("Container", "HealthOnFailure", "kill") }
         if spec.isJob { addDefault("Service", "Type", "oneshot") }
-        if !spec.isJob, file.value("Service", "Type") != "oneshot",
+        if spec.lifecycle.ending != .never {
+            lines += spec.lifecycle.ending.serviceLines.map { ("Service", $0) }
+        } else if !spec.isJob, file.value("Service", "Type") != "oneshot",
             file.value("Service", "Restart") == nil
         {
             // How a container ends on SIGTERM and SIGKILL.

@@ -1,10 +1,11 @@
-/// One option of the sections `[X-Martlet]` and `[X-Fleet]`.
+/// One option of the sections `[X-Martlet]`, `[X-Fleet]` and `[X-Lifecycle]`.
 ///
 /// `all` is the only list of these options. `UnitSpec` accepts exactly the names in it, and the
 /// UNIT OPTIONS section of martlet-scheduler(8) is generated from it.
 package struct SchedulingOption: Sendable {
     /// Without the "=".
     package let name: String
+    package var section = "X-Martlet"
     /// Whether the option comes from fleet, and is therefore valid in `[X-Fleet]` too.
     package var isFromFleet = false
     /// The name in early versions of fleet, which is still accepted.
@@ -17,12 +18,13 @@ package struct SchedulingOption: Sendable {
 
     /// The option's paragraph in the man page.
     package var documentation: String {
-        let sections = isFromFleet ? "[X-Martlet] or [X-Fleet]" : "[X-Martlet]"
+        let sections = isFromFleet ? "[X-Martlet] or [X-Fleet]" : "[\(section)]"
         return "\(meaning) Section: \(sections). Values: \(values). Default: \(defaultValue). "
             + "Example: '\(name)=\(example)'." + (legacyName.map { " Old name: \($0)=." } ?? "")
     }
 
-    static let martletNames = all.map(\.name)
+    static let martletNames = (fleet + placement + running + data).map(\.name)
+    static let lifecycleNames = lifecycle.map(\.name)
     static let fleetNames = all.filter(\.isFromFleet).map(\.name)
     /// The current name for each legacy name.
     static let currentNames = Dictionary(
@@ -30,7 +32,29 @@ package struct SchedulingOption: Sendable {
             option.legacyName.map { ($0, option.name) }
         })
 
-    package static let all = fleet + placement + lifecycle + data
+    package static let all = fleet + placement + running + lifecycle + data
+
+    private static let lifecycle = [
+        SchedulingOption(
+            name: "Overlap", section: LifecycleOptions.section,
+            meaning: """
+                Let an instance run beside its successor during an update, a drain or a rollout's \
+                trial. Otherwise it stops first, as do jobs, exclusive units and units with data. A \
+                machine that is cut off still keeps it running while it starts elsewhere; only \
+                Exclusive= prevents that.
+                """,
+            values: "yes, no, or replicas: only while the template has several instances",
+            defaultValue: "yes", example: "no"),
+        SchedulingOption(
+            name: "Ends", section: LifecycleOptions.section,
+            meaning: """
+                Record it in the store when the container of a Quadlet file exits by itself, and do \
+                not start it again until its file changes or it is restarted. Until then it is a \
+                service like any other. Has no effect on a job or a global unit.
+                """,
+            values: "never, on-success, or on-exit: with any exit code",
+            defaultValue: "never", example: "on-success"),
+    ]
 
     private static let data = [
         SchedulingOption(
@@ -188,7 +212,7 @@ package struct SchedulingOption: Sendable {
             values: "0 to \(Limits.priority)", defaultValue: "0", example: "50"),
     ]
 
-    private static let lifecycle = [
+    private static let running = [
         SchedulingOption(
             name: "Count",
             meaning: """
@@ -200,8 +224,8 @@ package struct SchedulingOption: Sendable {
             name: "Update",
             meaning: """
                 Configure rolling updates. 'parallel' instances are updated at a time. 'surge' \
-                instances run in addition to Count= during the update, unless the unit keeps \
-                data in a volume. With 'canary', that many \
+                instances run in addition to Count= during the update, if the unit may overlap; see \
+                Overlap=. With 'canary', that many \
                 instances are updated first and the rest wait for approval. An instance is done \
                 once it has been up and healthy for the duration 'healthy'. If it is not done \
                 within 'deadline', or keeps failing, the update stops; with 'revert=yes' all \

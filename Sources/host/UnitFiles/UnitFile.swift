@@ -20,6 +20,14 @@ package struct UnitFile: Equatable, Sendable {
         }.max() ?? 0
     }
 
+    /// Whether one of its services has a check that only a working program passes.
+    package var hasServiceCheck: Bool {
+        Set(settings.filter(\.isServiceOption).map(\.section)).contains { section in
+            let check = value(section, "Check") ?? (value(section, "Port") == nil ? "none" : "tcp")
+            return check == "container" ? value("Container", "HealthCmd") != nil : check != "none"
+        }
+    }
+
     package init(_ text: String) {
         guard text.utf8.count <= Limits.file else {
             faults = [UnitFault("the unit file is larger than \(Limits.file >> 10) KiB")]

@@ -1,7 +1,7 @@
 package import Base
 
-/// The parsed `[X-Fleet]` and `[X-Martlet]` sections of a unit file. `SchedulingOption.all`
-/// documents each option.
+/// The parsed `[X-Fleet]`, `[X-Martlet]` and `[X-Lifecycle]` sections of a unit file.
+/// `SchedulingOption.all` documents each option.
 ///
 /// `[X-Fleet]` options mean what they did in fleet, with three differences: an unknown option is an
 /// error, so is a label requirement without exactly one operator, and `Conflicts=` applies in both
@@ -74,6 +74,8 @@ package struct UnitSpec: Equatable, Sendable {
     /// The unit has an `[X-Service]` section and no `Health=`. Its service checks then decide
     /// whether an update succeeds, and nothing else.
     package var usesServiceChecks = false
+    /// Read them through `lifecycle`.
+    package var lifecycleOptions = LifecycleOptions()
     /// Bytes of the patterns in `conflicts` and `replaces`, each from its first wildcard on.
     private(set) var wildcardBytes = 0
     /// A template's options, if one of them depends on the instance; otherwise empty.
@@ -90,6 +92,7 @@ package struct UnitSpec: Equatable, Sendable {
         let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
         volumes = UnitMounts(file).volumes
+        lifecycleOptions = LifecycleOptions(file, of: name, surges: update.surge > 0, &faults)
         optionalPorts = quadlet?.optionalPorts ?? []
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate,
@@ -140,6 +143,7 @@ package struct UnitSpec: Equatable, Sendable {
         resolved.machineOf.removeAll { $0 == instance }
         resolved.isGlobal = isGlobal
         resolved.volumes = volumes
+        (resolved.lifecycleOptions, resolved.count) = (lifecycleOptions, count)
         resolved.optionalPorts = optionalPorts
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
         return (resolved, faults)
@@ -170,13 +174,15 @@ package struct UnitSpec: Equatable, Sendable {
         if standby?.promote != nil { isExclusive = true }
     }
 
-    private static func unknownOption(_ setting: UnitFile.Setting, among known: [String])
+    static func unknownOption(_ setting: UnitFile.Setting, among known: [String])
         -> UnitFault
     {
         let lowered = setting.key.lowercased()
         let advice =
             if SchedulingOption.martletNames.contains(setting.key) {
                 "; it belongs in [X-Martlet]"
+            } else if SchedulingOption.lifecycleNames.contains(setting.key) {
+                "; it belongs in [X-Lifecycle]"
             } else if lowered == "replicas" {
                 "; the number of instances is Count= in [X-Martlet]"
             } else {

@@ -6,7 +6,7 @@ package enum UnitWarnings {
         "Unit", "Install", "Service", "Socket", "Timer", "Path", "Mount", "Automount", "Slice",
         "Container",
     ]
-    private static let ownSections = ["X-Martlet", "X-Fleet", "X-Service"]
+    private static let ownSections = ["X-Martlet", "X-Fleet", "X-Service", "X-Lifecycle"]
     /// Our option names that systemd has too.
     private static let sharedOptions = ["Conflicts", "Priority"]
     /// And those that Quadlet has.

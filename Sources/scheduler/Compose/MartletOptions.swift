@@ -47,8 +47,9 @@ struct MartletOptions {
                 port = UInt16(try value.integer(1...65_535))
             } else if let section = matching(MartletOptions.sections) {
                 for (key, value) in try value.entries() { try add(section, key, value) }
-            } else if let name = matching(names) {
-                try add("X-Martlet", name, value)
+            } else if let option = SchedulingOption.all.first(where: { matching([$0.name]) != nil })
+            {
+                try add(option.section, option.name, value)
             } else {
                 let known = ["domains", "port", "schedule"] + MartletOptions.sections + names
                 let advice = Suggestion.question(key, among: known)

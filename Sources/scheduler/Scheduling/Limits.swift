@@ -31,6 +31,12 @@ package enum Limits {
     /// A shorter pull, as of an image that the machine has, is not reported.
     static let quietPull = Instant.Span.seconds(1)
 
+    /// A container without a check must run for this long before it is healthy. At most the second
+    /// time is added for its waits on a busy machine, and the third lies between two samples.
+    static let containerWatch = Instant.Span.seconds(2)
+    static let containerStall = Instant.Span.seconds(10)
+    static let containerSample = Instant.Span.milliseconds(100)
+
     static let fenceTTL: Int64 = 15
     static let fenceInterval = Instant.Span.seconds(3)
     static let fenceRetry = Instant.Span.seconds(1)

@@ -51,7 +51,8 @@ enum SchedulerManPage {
         "Unit options",
         [
             """
-            These options go in the [X-Martlet] section of a unit file. The options that come from \
+            These options go in the [X-Martlet] section of a unit file, unless they name \
+            [X-Lifecycle]. The options that come from \
             fleet are also valid in [X-Fleet]. An unknown option or an invalid value is rejected \
             when the unit is submitted. The specifiers %n, %N, %p, %i and %% are expanded as in \
             systemd.

@@ -36,6 +36,8 @@ final class SimulatedBus {
                 if error == nil { send(.changesMissed, on: back) }
             }
         case .enqueue(let job): enqueue(job)
+        // The simulated listings have exit codes.
+        case .readExit: break
         case .resetFailed(let unit): request { [self] _ in node.systemd.resetFailed(unit) }
         }
     }

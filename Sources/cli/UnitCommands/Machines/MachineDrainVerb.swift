@@ -92,11 +92,23 @@ package struct MachineDrainVerb: Verb {
         for plan: Drain, of machine: String, _ session: CommandContext
     ) throws(CommandError) {
         var (drain, shown) = (plan, -1)
+        for unit in plan.outages {
+            session.note("'\(unit)' never runs twice, so it is down while it moves")
+        }
         let span = session.globalOptions.timeout?.span ?? Limits.drain
-        let (after, isOver) = try session.watchUnits(for: span, in: nil) { view in
+        let pulse = Timer(on: session.loop) { _ in }
+        defer { pulse.close() }
+        pulse.start(every: Limits.settleTick)
+        let (after, isOver) = try session.watchUnits(for: span, in: nil, withProgress: true) {
+            view in
             for (unit, reason) in drain.newlyBlocked(in: view) {
                 session.note("'\(unit)' cannot move yet: \(TerminalText.escape(reason))")
                 shown = -1
+            }
+            drain.observe(view, at: session.loop.now)
+            if case .starting(let unit, _) = drain.outcome(in: view) {
+                session.terminal.show(bar: "waiting for '\(unit)' to be healthy on another machine")
+                return false
             }
             guard case .moving(let left, _) = drain.outcome(in: view) else { return true }
             if left.count != shown {
@@ -116,6 +128,10 @@ package struct MachineDrainVerb: Verb {
             throw .failed(
                 "timed out draining '\(machine)', which still runs \(left.joined(separator: ", ")): "
                     + (reason ?? "the drain continues"))
+        case .starting(let unit, let reason):
+            throw .failed(
+                "'\(machine)' is empty, but '\(unit)' has not come up elsewhere"
+                    + (reason.map { ": \($0)" } ?? "") + ". See 'martlet unit status \(unit)'")
         case .stuck(let left, let byMachineID):
             throw .failed(
                 "'\(machine)' still runs \(Formatting.names(left)), pinned there "

@@ -123,6 +123,8 @@ extension ServiceConverter {
             !isServer
             && (condition == nil ? hasOwnCommand || isOnlyAnAnchor : condition != "always")
         guard mayFinish else { return }
+        if !service.isGlobal { ending = condition == "no" ? .onExit : .onSuccess }
+        // These lines also serve a global service, and a machine of an earlier release.
         add("Service", "Restart", "on-failure", node)
         add("Service", "RemainAfterExit", "yes", node)
         // This is how it ends when it is stopped. 137 stays a failure, because it may have run out
@@ -195,6 +197,21 @@ extension ServiceConverter {
         }
     }
 
+    /// A job needs no such options: it ends, and it never overlaps.
+    private func convertLifecycle(order: String?, isServing: Bool) {
+        guard !service.isJob, !service.isGlobal else { return }
+        let overlap: LifecycleOptions.Overlap =
+            if let order {
+                order == "start-first" ? .yes : .no
+            } else if !service.options.domains.isEmpty {
+                .yes
+            } else {
+                isServing && ending != .onExit ? .replicas : .no
+            }
+        add(LifecycleOptions.section, "Overlap", overlap.rawValue, node)
+        if ending != .never { add(LifecycleOptions.section, "Ends", ending.rawValue, node) }
+    }
+
     private func convertUpdate(maySurge: Bool, isWanted: Bool) throws {
         let config = deploy?["update_config"]
         try config?.allow([
@@ -209,6 +226,7 @@ extension ServiceConverter {
             ?? (service.isJob ? 0 : 1)
         let parallel = given == 0 ? max(service.replicas, 1) : given
         let order = try config?["order"]?.choice(["start-first", "stop-first"])
+        convertLifecycle(order: order, isServing: isWanted)
         var words = parallel > 1 ? ["parallel=\(parallel)"] : []
         if maySurge, order.map({ $0 == "start-first" }) ?? isWanted {
             words.append("surge=\(parallel)")

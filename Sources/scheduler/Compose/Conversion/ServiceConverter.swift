@@ -15,6 +15,7 @@ final class ServiceConverter {
     var hasSharedData = false
     /// If it ends with 0, it is not started again.
     var mayFinish = false
+    var ending = Lifecycle.Ending.never
 
     var node: Node { service.node }
     var project: ComposeProject { context.project }

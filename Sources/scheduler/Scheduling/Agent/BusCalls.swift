@@ -11,6 +11,8 @@ package enum BusEffect: Equatable, Sendable {
     /// A start or restart also resets the unit's failed state.
     case enqueue(SystemdJob)
     case resetFailed(String)
+    /// Answered by `changed`, with the exit code.
+    case readExit(String)
 }
 
 package enum BusEvent: Equatable, Sendable {
@@ -44,6 +46,8 @@ package struct UnitState: Equatable, Sendable {
     package var state: Reconciler.SystemdState
     /// systemd's account of the last failure; empty if there is none, or in a listing.
     package var failure = ""
+    /// That of its last process; nil if it is unknown, as in a listing.
+    package var exitCode: Int32? = 0
 
     package init(_ name: String, _ state: Reconciler.SystemdState) {
         self.name = name

@@ -37,7 +37,7 @@ struct RestartHistory: Equatable {
 
     /// The agent starts a failed or unhealthy unit again itself.
     mutating func observe(_ report: Reconciler.Report, at now: Instant) {
-        if report.hasEnded, report.state.sub == "dead" {
+        if report.hasEnded && report.state.sub == "dead" || report.state.hasExited {
             (streak, isInLoop, upSince) = (0, false, nil)
         }
         if report.state.sub == "failed" {

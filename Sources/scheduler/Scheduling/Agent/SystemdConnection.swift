@@ -91,6 +91,11 @@ extension Agent {
         }
         reports.observe(unit, at: now)
         reconciler.heard(name, unit.state, failure: unit.failure, at: now)
+        if let code = unit.exitCode {
+            reconciler.heard(name, exitCode: code)
+        } else if reconciler.awaitsExitCode(of: name) {
+            effects.append(.bus(.readExit(name)))
+        }
         guard let options = reconciler.runtimeOptions(of: name), isUp != up.contains(name) else {
             return
         }

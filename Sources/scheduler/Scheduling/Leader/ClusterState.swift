@@ -113,7 +113,7 @@ struct ClusterState {
         guard let unit = UnitName(exactly: name) else { return }
         controller.heard(
             unit, on: machine, report?.condition, version: report?.version ?? 0,
-            reason: report?.cause ?? "")
+            reason: report?.cause ?? "", exit: report?.exit)
     }
 
     private mutating func setUnit(

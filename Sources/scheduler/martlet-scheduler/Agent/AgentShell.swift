@@ -22,6 +22,7 @@ final class AgentShell {
     private let images: ImageShell
     private let records: LeasedRecords
     private let healthChecker: HealthChecker
+    private let containerWatcher: ContainerWatcher
     private let loadSampler: LoadSampler
     private let volumeSampler: VolumeSampler
     private let healthSampler: HealthSampler
@@ -54,6 +55,7 @@ final class AgentShell {
         images = ImageShell(on: loop, of: options.owner, pushed) { runner.send(.image($0)) }
         records = LeasedRecords(client) { AgentShell.logPublishing($0, log) }
         healthChecker = HealthChecker(client, options) { runner.send(.health($0, $1)) }
+        containerWatcher = ContainerWatcher(on: loop)
         loadSampler = LoadSampler(
             on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)
         ) {
@@ -158,10 +160,20 @@ final class AgentShell {
     }
 
     private func monitor(_ unit: String, isUp: Bool, _ policy: HealthPolicy?) {
-        healthChecker.update(unit, isUp: isUp, policy)
+        containerWatcher.forget(unit)
+        if isUp, let policy, policy.watchesContainer {
+            containerWatcher.watch(unit) { [healthChecker] in
+                healthChecker.update(unit, isUp: true, policy)
+            }
+        } else {
+            healthChecker.update(unit, isUp: isUp, policy)
+        }
         volumeSampler.stateChanged(of: unit)
         guard isUp, unit.hasSuffix(".service") else { return loadSampler.track(unit, group: nil) }
-        bus.controlGroup(of: unit) { [loadSampler] in loadSampler.track(unit, group: $0) }
+        bus.controlGroup(of: unit) { [loadSampler, containerWatcher] in
+            loadSampler.track(unit, group: $0)
+            containerWatcher.set(group: $0, of: unit)
+        }
     }
 
     /// Exclusive units run for as long as their timers let them, and the next process restarts those.
@@ -174,6 +186,7 @@ final class AgentShell {
         volumes.close()
         records.close()
         healthChecker.close()
+        containerWatcher.close()
         loadSampler.close()
         volumeSampler.close()
         healthSampler.close()

@@ -40,7 +40,19 @@ final class BusShell {
                 })
         case .enqueue(let job): enqueue(job)
         case .resetFailed(let unit): bus?.resetFailed(unit)
+        case .readExit(let unit): readExit(of: unit)
         }
+    }
+
+    private func readExit(of unit: String) {
+        bus?.status(
+            of: unit,
+            then: report { result in
+                guard case .success(let status) = result else { return .changesMissed }
+                var state = UnitState(unit, .init(active: status.active, sub: status.sub))
+                state.exitCode = status.exit?.shellStatus ?? 0
+                return .changed(state)
+            })
     }
 
     /// `then` is called only if the service has a control group, and it could be read.
@@ -112,7 +124,7 @@ final class BusShell {
 extension UnitState {
     fileprivate init(_ unit: SystemdBus.Unit) {
         self.init(unit.name, Reconciler.SystemdState(active: unit.active, sub: unit.sub))
-        failure = unit.failure
+        (failure, exitCode) = (unit.failure, unit.exit?.shellStatus)
     }
 }
 

@@ -70,7 +70,7 @@ final class HealthChecker {
 
     private func checks(of unit: String, _ policy: HealthPolicy?) -> [ServiceRegistration] {
         guard let policy else { return [] }
-        if let text = policy.serviceSections {
+        if let text = policy.serviceSections, !text.isEmpty {
             let ports = UnitInstaller.text(at: ContainerFiles.dropIn(of: unit, in: unitDirectory))
             let sections = ServiceSections(
                 [text, ports ?? ""].map { (unit, Array($0.utf8)) }, unit: unit)
@@ -79,8 +79,8 @@ final class HealthChecker {
                 failing: Set(sections.services.map { registrations.id(of: $0, unit) }))
             return sections.services.map(HealthChecker.polled)
         }
-        guard let check = Check(policy.check) else {
-            // Submission refuses such a check. A stored unit that has one keeps running.
+        guard !policy.watchesContainer, let check = Check(policy.check) else {
+            // Submission refuses an invalid check. A stored unit that has one keeps running.
             onChange(unit, .unchecked)
             return []
         }

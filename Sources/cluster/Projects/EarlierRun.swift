@@ -1,0 +1,49 @@
+internal import Base
+internal import ClusterModel
+internal import UnitFiles
+internal import Wire
+
+/// What a service had run before a deployment, so that a rollback does not run it again.
+struct EarlierRun {
+    private let service: ProjectService
+    private let name: UnitName
+    private let view: ClusterView
+    private let before: ProjectUnitState?
+    /// The stored unit is no longer the one from before the deployment.
+    private let isReplaced: Bool
+
+    init(of service: ProjectService, _ name: UnitName, in view: ClusterView) {
+        (self.service, self.name, self.view) = (service, name, view)
+        before = view.projectUnits[service.unit]?.before
+        let stored = view.state(ofUnit: service.unit)
+        isReplaced = stored?.text != before?.text || stored?.restarts != before?.restarts
+    }
+
+    /// The record of that run, from the scheduler or from the deployment's copy.
+    var known: JobRecord? {
+        if !isReplaced, let run = view.currentRun(of: service.unit) {
+            return run.isScheduled ? nil : run.record
+        }
+        return service.earlierRun.isEmpty ? nil : JobRecord(stored: service.earlierRun)
+    }
+
+    /// Whether the deployment's own version of the service has run to its end.
+    var hasLastingEffects: Bool {
+        guard isReplaced, let run = view.currentRun(of: service.unit) else { return false }
+        return !run.isScheduled && view.jobState(of: service.unit) == .succeeded
+    }
+
+    /// The record with which the unit is restored. A job that the deployment has interrupted counts
+    /// as failed, so that the next `up` runs it. `time` counts from 1970.
+    func restored(at time: Instant) -> JobRecord? {
+        guard let desired = before?.applied(to: nil) else { return nil }
+        let spec = UnitSpec(desired.text, of: name)
+        guard isReplaced, spec.isJob, spec.schedule == nil, known?.ended ?? 0 == 0 else {
+            return known
+        }
+        return JobRecord(
+            version: UnitReport.version(desired.hash, desired.restarts),
+            through: UInt32(clamping: desired.instanceCount(spec) ?? 1),
+            failed: service.wasFailing ? [1] : [], ended: time.nanoseconds)
+    }
+}
