@@ -5,17 +5,18 @@ internal import UpdateEngine
 internal import Wire
 
 /// Performs the agent's actions on the models.
-extension SimulatedMachine {
+extension SimulatedUpdater {
     private static let actionsPerTick = 6
 
-    private var view: MachineView {
+    var view: MachineView {
         var view = MachineView(
-            name: name, boot: "\(boots)", table: table, now: world.now, time: world.time)
+            name: name, boot: "\(boots)", table: table, now: environment.now, time: environment.time
+        )
         (view.bundles, view.bootFailure) = (
             bundles, BootFailure.latest(recorded: failure, in: table)
         )
         (view.cluster, view.isWorker) = (
-            world.hasStore && isOnline ? world.cluster : nil, !world.members.contains(name)
+            environment.cluster(seenBy: name), !environment.members.contains(name)
         )
         return view
     }
@@ -25,14 +26,14 @@ extension SimulatedMachine {
             let before = view
             let action = agent!.next(before)
             if agent!.journal != journal {
-                try world.mayCutPower()
+                try environment.mayCutPower()
                 journal = agent!.journal
             }
             if before.cluster != nil {
                 var record = agent!.record(before)
                 record.address = "\(name):2387"
-                if record != world.cluster.updateRecords[name] {
-                    world.cluster.updateRecords[name] = record
+                if record != before.cluster?.updateRecords[name] {
+                    environment.publish(record, of: name)
                 }
             }
             guard let action else { return }
@@ -43,19 +44,19 @@ extension SimulatedMachine {
     }
 
     private func perform(_ action: UpdateAgent.Action) throws(Interruption) -> UpdateAgent.Outcome {
-        try world.mayCutPower()
+        try environment.mayCutPower()
         switch action {
         case .check:
             return .offered(
                 ["\(release)", ""].map {
-                    Candidate(version: "\(world.offered)", baseVersion: $0, urls: ["source"])
+                    Candidate(version: "\(environment.offered)", baseVersion: $0, urls: ["source"])
                 })
         case .report: break
         case .download(let candidate, let peers):
             let isServed =
                 !candidate.urls.isEmpty
-                || peers.contains { world.machine(String($0.prefix { $0 != ":" })).isOnline }
-            guard isServed, !world.happens(perMillion: 100_000) else {
+                || peers.contains { environment.isOnline(String($0.prefix { $0 != ":" })) }
+            guard isServed, !environment.happens(perMillion: 100_000) else {
                 return .unavailable("connection refused")
             }
             bundles.append(
@@ -73,13 +74,12 @@ extension SimulatedMachine {
             try perform(plan)
             agent!.rolledBack(from: before)
         case .cancelRollback: try perform(table.planCancelRollback())
-        case .survey: return .surveyed(world.survey(for: name))
-        case .requestLock(let record):
-            world.cluster.rebootLocks[name] = world.cluster.rebootLocks[name] ?? record
-        case .releaseLock: world.cluster.rebootLocks[name] = nil
+        case .survey: return .surveyed(environment.survey(for: name))
+        case .requestLock(let record): environment.requestLock(record, for: name)
+        case .releaseLock: environment.releaseLock(of: name)
         case .checkHealth: return isHealthy ? .done : .failed("broken")
         case .reboot:
-            world.checkReboot(of: self)
+            environment.willReboot(name)
             powerOff()
         }
         return .done
@@ -87,20 +87,20 @@ extension SimulatedMachine {
 
     private func install(_ bundle: CachedBundle) throws(Interruption) {
         let release = Int(bundle.version)!
-        if fallenBack.contains(release), world.scenario == .machine {
-            world.fail("\(name) installs the failed release \(release) again")
+        if fallenBack.contains(release), environment.scenario == .machine {
+            environment.fail("\(name) installs the failed release \(release) again")
         }
         guard
             var writer = try? SlotWriter(
                 table, release: bundle.version, content: bundle.content, saved: progress,
                 checkpoint: 2)
         else { throw .failed("refused") }
-        if writer.durableSize > 0 { world.report.resumedInstallations += 1 }
+        if writer.durableSize > 0 { environment.report.resumedInstallations += 1 }
         for (part, blocks) in [
             (SlotWriter.Part.root, SimulatedDisk.rootBlocks), (.kernel, SimulatedDisk.kernelBlocks),
         ] {
             for block in 0..<blocks {
-                if !bundle.baseVersion.isEmpty, world.happens(perMillion: 20_000) {
+                if !bundle.baseVersion.isEmpty, environment.happens(perMillion: 20_000) {
                     throw .failed("the running slot is damaged")
                 }
                 try perform(writer.receive(part, block..<block + 1), of: release, block: block)
@@ -113,6 +113,6 @@ extension SimulatedMachine {
         try perform(steps, of: release)
         agent!.installed(
             PendingUpdate(version: bundle.version, content: bundle.content), byOperator: false,
-            at: world.time)
+            at: environment.time)
     }
 }

@@ -8,9 +8,6 @@ internal import Wire
 
 /// The machines, the store, the scheduler and the operator, in steps of one second.
 final class World {
-    enum Behaviour { case good, unhealthy, panics }
-    enum Firmware: CaseIterable { case uefi, bios, changing }
-
     private static let lastRelease = 5
     /// From this many machines, rollouts use the default size of waves.
     static let largeCluster = 30

@@ -1,11 +1,10 @@
 internal import Base
-internal import ClusterModel
-internal import RolloutEngine
+package import ClusterModel
 
 /// A machine's martlet-provision. Generation 1 is the old cloud-config, and 2 the new one.
-struct SimulatedProvisioning {
+package struct SimulatedProvisioning {
     /// What the new cloud-config does to a machine.
-    enum Effect: CaseIterable {
+    package enum Effect: CaseIterable {
         case nothing
         case breaksApplication
         /// Its peers cannot open connections to it.
@@ -16,51 +15,65 @@ struct SimulatedProvisioning {
         case cutsOff
     }
 
+    package enum Event {
+        case report(ChangeReport)
+        /// A trial begins.
+        case accepted
+        /// The machine has another generation.
+        case changed
+        case reboot
+    }
+
     private struct Trial {
         var request: ChangeRequest
         var previous: Int
         var since: UInt64
     }
 
-    private(set) var generation = 1
-    private(set) var isWalled = false
-    private(set) var isCutOff = false
+    package var effect = Effect.nothing
+    package private(set) var generation = 1
+    package private(set) var isWalled = false
+    package private(set) var isCutOff = false
     private var trial: Trial?
     private var lastRequest = ""
     /// The report that the store has not taken yet.
     private var unsent: ChangeReport?
+    private var events: [Event] = []
 
-    mutating func tick(on machine: SimulatedMachine) {
-        let world = machine.world
-        let hasStore = !isCutOff && world.hasStore
-        if let trial { follow(trial, hasStore: hasStore, on: machine) }
-        guard hasStore else { return }
-        if let report = unsent.take() { world.inputs.reports[machine.name] = report }
-        guard trial == nil, let request = world.inputs.requests[machine.name],
-            request.id != lastRequest
-        else { return }
-        lastRequest = request.id
-        guard request.action != .reboot else {
-            world.inputs.reports[machine.name] = ChangeReport(id: request.id, state: .done)
-            machine.needsReboot = true
-            return
+    package init() {}
+
+    /// Runs for one second. `request` is the one that the store has for this machine.
+    package mutating func tick(_ request: ChangeRequest?, hasStore: Bool, at time: UInt64)
+        -> [Event]
+    {
+        let hasStore = hasStore && !isCutOff
+        if let trial { follow(trial, hasStore ? request : trial.request, age: time - trial.since) }
+        if hasStore, let report = unsent.take() { events.append(.report(report)) }
+        if hasStore, trial == nil, let request, request.id != lastRequest {
+            accept(request, at: time)
         }
-        world.checkChange(of: machine)
-        world.inputs.reports[machine.name] = ChangeReport(id: request.id, state: .accepted)
-        trial = Trial(request: request, previous: generation, since: world.time)
-        set(request.action == .apply ? 2 : Int(request.generation ?? 1), on: machine)
+        return exchange(&events, with: [])
     }
 
-    private mutating func follow(_ trial: Trial, hasStore: Bool, on machine: SimulatedMachine) {
-        let (world, age) = (machine.world, machine.world.time - trial.since)
-        let request = hasStore ? world.inputs.requests[machine.name] : trial.request
+    private mutating func accept(_ request: ChangeRequest, at time: UInt64) {
+        lastRequest = request.id
+        guard request.action != .reboot else {
+            events += [.report(ChangeReport(id: request.id, state: .done)), .reboot]
+            return
+        }
+        events += [.accepted, .report(ChangeReport(id: request.id, state: .accepted))]
+        trial = Trial(request: request, previous: generation, since: time)
+        set(request.action == .apply ? 2 : Int(request.generation ?? 1))
+    }
+
+    private mutating func follow(_ trial: Trial, _ request: ChangeRequest?, age: UInt64) {
         if trial.previous == generation
             || request?.id == trial.request.id && request?.isConfirmed == true
         {
             report(.done, trial)
             self.trial = nil
         } else if request?.id != trial.request.id || age > 3 + trial.request.confirmationSeconds {
-            revert(on: machine)
+            revert()
         } else if age == 3 {
             report(.trial, trial)
         }
@@ -73,28 +86,25 @@ struct SimulatedProvisioning {
         unsent?.previousGeneration = Int64(trial.previous)
     }
 
-    private mutating func revert(on machine: SimulatedMachine) {
+    private mutating func revert() {
         guard let trial = trial.take() else { return }
         report(.reverted, trial)
-        set(trial.previous, on: machine)
+        set(trial.previous)
     }
 
-    private mutating func set(_ new: Int, on machine: SimulatedMachine) {
+    private mutating func set(_ new: Int) {
         guard new != exchange(&generation, with: new) else { return }
-        let effect = new == 2 ? machine.world.configEffect(on: machine.name) : .nothing
-        let staysWalled =
-            isWalled && machine.world.configEffect(on: machine.name) == .closesPortsUntilReboot
-        isWalled = staysWalled || [.closesPorts, .closesPortsUntilReboot].contains(effect)
-        isCutOff = effect == .cutsOff
-        if new == 2 { machine.world.touched(.config, machine.name) }
-        if machine.world.configEffect(on: machine.name) == .breaksApplication {
-            machine.units.restartAll(at: machine.world.time)
-        }
+        let staysWalled = isWalled && effect == .closesPortsUntilReboot
+        isWalled =
+            staysWalled || new == 2 && [.closesPorts, .closesPortsUntilReboot].contains(effect)
+        isCutOff = new == 2 && effect == .cutsOff
+        events.append(.changed)
     }
 
     /// The next boot reverts a trial.
-    mutating func powerOff(_ machine: SimulatedMachine) {
-        revert(on: machine)
+    package mutating func powerOff() -> [Event] {
+        revert()
         if generation == 1 { isWalled = false }
+        return exchange(&events, with: [])
     }
 }

@@ -1,19 +1,19 @@
-internal import Base
+package import Base
 internal import BootSlots
 internal import ClusterModel
 internal import UpdateEngine
 internal import Wire
 
 /// Why a step of a machine ends early.
-enum Interruption: Error {
+package enum Interruption: Error {
     case powerCut
     case failed(String)
 }
 
 /// A machine's disk, boots and trial boots. `Actions.swift` is its martlet-update.
-final class SimulatedMachine {
+package class SimulatedUpdater {
     let name: String
-    unowned let world: World
+    unowned let environment: any UpdateEnvironment
     var disk = SimulatedDisk()
     /// On the state partition, whose files are replaced atomically.
     var journal = UpdateJournal()
@@ -22,7 +22,7 @@ final class SimulatedMachine {
     var bundles: [CachedBundle] = []
 
     private(set) var running = BootSlot.a
-    private(set) var release = 1
+    package private(set) var release = 1
     private(set) var boots = 0
     /// Nil while the machine is off.
     var agent: UpdateAgent?
@@ -35,17 +35,10 @@ final class SimulatedMachine {
     /// The trial boots since the last installation.
     var triesOfRelease = 0
     private var cachedTable: SlotTable?
-    var units = SimulatedUnits()
-    var config = SimulatedProvisioning()
-    /// Until then its store member takes no entries.
-    var stallEnd: UInt64 = 0
-    var needsReboot = false
-    /// Whether the store has its record.
-    private(set) var isRegistered = false
 
-    init(_ name: String, _ world: World) {
+    package init(_ name: String, in environment: any UpdateEnvironment) {
         self.name = name
-        self.world = world
+        self.environment = environment
     }
 
     var table: SlotTable {
@@ -61,61 +54,42 @@ final class SimulatedMachine {
     }
 
     /// Also whether its store member runs.
-    var isHealthy: Bool { agent != nil && world.behaviour(of: release, on: name) == .good }
+    package var isHealthy: Bool {
+        agent != nil && environment.behaviour(of: release, on: name) == .good
+    }
 
-    var isOnline: Bool { agent != nil && !config.isCutOff }
-    var isStalled: Bool { world.time < stallEnd }
-    /// Whether its store member counts for the quorum.
-    var votes: Bool { isHealthy && isOnline && !isStalled }
+    package var isOn: Bool { agent != nil }
+    /// What it does or waits for; empty if nothing.
+    package var activity: String { agent?.progress ?? "off" }
 
-    func tick(_ assignments: [(unit: String, Assignment)], isAwake: Bool) {
+    /// Takes a release as an operator uploads it.
+    package func receive(release: Int) {
+        bundles.append(CachedBundle(version: "\(release)", content: "\(release)"))
+    }
+
+    /// Asks for a coordinated reboot.
+    package func requestReboot() {
+        let view = view
+        agent?.requestReboot(view)
+    }
+
+    /// Runs for one second. An idle agent is left alone unless `isAwake`.
+    package func tick(isAwake: Bool) {
         do throws(Interruption) {
-            if agent == nil, world.now >= bootTime { try boot() }
+            if agent == nil, environment.now >= bootTime { try boot() }
             if agent != nil, table.isTrialBoot { try runTrial() }
             if isAwake || agent?.progress != "" { try runAgent() }
         } catch {
-            guard case .powerCut = error else { return world.fail("\(name): \(error)") }
-            world.report.powerCuts += 1
-            powerOff(for: world.downtime)
+            guard case .powerCut = error else { return environment.fail("\(name): \(error)") }
+            environment.report.powerCuts += 1
+            powerOff(for: environment.downtime)
         }
-        if agent != nil { runWorkloads(assignments) }
-        if world.hasStore, isRegistered != isOnline { register(assignments.map(\.unit)) }
     }
 
-    /// Both work on copies, because they look at the whole world.
-    private func runWorkloads(_ assignments: [(unit: String, Assignment)]) {
-        var provisioning = config
-        provisioning.tick(on: self)
-        config = provisioning
-        var running = units
-        running.tick(on: self, assignments) { units = $0 }
-        units = running
-        if exchange(&needsReboot, with: false) { powerOff() }
-    }
-
-    /// Machines with an even number have an SSD, and there are two zones.
-    private func register(_ assigned: [String]) {
-        isRegistered = isOnline
-        let number = Int(name.dropFirst())!
-        var record = MachineRecord(id: name, cpu: 1_000, memory: 1 << 30, listen: "\(name):2385")
-        record.labels = [
-            MachineLabel(name: "disk", value: number % 2 == 0 ? "ssd" : "hdd"),
-            MachineLabel(name: "zone", value: number <= world.names.count * 2 / 3 ? "a" : "b"),
-        ]
-        record.runsRollouts = true
-        world.cluster.machines[name] = isOnline ? record : nil
-        world.cluster.apply(
-            SystemKeys.provisioning + Array(name.utf8), Array(#"{"generation":1}"#.utf8))
-        if !isOnline { units.expire(assigned, on: self) }
-    }
-
-    func powerOff(for span: Instant.Span = .seconds(2)) {
-        disk.cutPower(&world.generator)
-        (agent, bootTime) = (nil, world.now + span)
-        var provisioning = config
-        provisioning.powerOff(self)
-        config = provisioning
-        units.stopAll()
+    package func powerOff(for span: Instant.Span = .seconds(2)) {
+        disk.cutPower(&environment.generator)
+        (agent, bootTime) = (nil, environment.now + span)
+        environment.didPowerOff(name)
     }
 
     private func boot() throws(Interruption) {
@@ -131,21 +105,21 @@ final class SimulatedMachine {
         let entry = try runLoader(entries)
         if entry.tries != nil { try countTry() }
         (running, release, boots, cachedTable) = (entry.slot, entry.release, boots + 1, nil)
-        if release == 2, world.scenario == .rollout { world.touched(.release, name) }
-        try world.mayCutPower()
-        guard world.behaviour(of: release, on: name) != .panics else { return powerOff() }
+        environment.didBoot(name, release: release)
+        try environment.mayCutPower()
+        guard environment.behaviour(of: release, on: name) != .panics else { return powerOff() }
         try collectTries()
         agent = UpdateAgent(
-            world.policy, journal: journal, isInterrupted: progress != nil,
-            seed: world.generator.next(), at: world.now)
-        gate = BootGate(deadline: world.now + .seconds(3))
+            environment.policy, journal: journal, isInterrupted: progress != nil,
+            seed: environment.generator.next(), at: environment.now)
+        gate = BootGate(deadline: environment.now + .seconds(3))
         if !table.isTrialBoot { try updateLoader() }
     }
 
     private func runLoader(_ entries: [SimulatedLoader.Entry]) throws(Interruption)
         -> SimulatedLoader.Entry
     {
-        guard world.bootsByBIOS() else {
+        guard environment.bootsByBIOS() else {
             disk.write(.rename(entries[0].name, to: entries[0].countedName))
             disk.sync(nil)
             return entries[0]
@@ -155,7 +129,7 @@ final class SimulatedMachine {
         }
         if let tries {
             try writeTries(tries, of: entry.slot)
-            world.report.triesByBIOS += 1
+            environment.report.triesByBIOS += 1
         }
         return entry
     }
@@ -163,14 +137,14 @@ final class SimulatedMachine {
     /// A torn sector or a change of firmware loses GRUB's count. Nothing else gives a fourth try.
     private func countTry() throws(Interruption) {
         triesOfRelease += 1
-        if triesOfRelease > 3, world.firmware != .changing {
+        if triesOfRelease > 3, environment.firmware != .changing {
             throw .failed("a release gets a fourth try")
         }
     }
 
     private func writeTries(_ text: String, of slot: BootSlot) throws(Interruption) {
         do {
-            try world.mayCutPower()
+            try environment.mayCutPower()
         } catch {
             disk.writeTries("torn", of: slot)
             triesOfRelease = 0
@@ -181,25 +155,26 @@ final class SimulatedMachine {
 
     /// A disk that boots only by UEFI has no GRUB, like those of commit f33bf01b.
     private func collectTries() throws(Interruption) {
-        for slot in BootSlot.allCases where world.firmware != .uefi {
+        for slot in BootSlot.allCases where environment.firmware != .uefi {
             try perform(BIOSTries.plan(disk.visible.tries[slot] ?? "", of: slot, in: table))
         }
         let bad = SimulatedLoader(disk.durable.entries).entries.first { $0.tries?.left == 0 }
         if let bad, bad.slot != running, fallenBack.insert(bad.release).inserted {
-            world.report.fallbacks += 1
+            environment.report.fallbacks += 1
         }
     }
 
     private func runTrial() throws(Interruption) {
         switch gate.step(
-            failures: isHealthy ? [] : ["broken"], hasFallback: table.hasFallback, at: world.now)
+            failures: isHealthy ? [] : ["broken"], hasFallback: table.hasFallback,
+            at: environment.now)
         {
         case .wait: break
         case .stay: throw .failed("a trial boot has no good slot to return to")
         case .confirm:
             try perform(table.planConfirm())
-            world.report.confirmations += 1
-            try world.mayCutPower()
+            environment.report.confirmations += 1
+            try environment.mayCutPower()
             failure = nil
             try updateLoader()
         case .fallBack(let reason):
@@ -222,8 +197,8 @@ final class SimulatedMachine {
 
     /// A `write` among the steps is of this block of this release.
     func perform(_ steps: [DiskStep], of release: Int = 0, block: Int = 0) throws(Interruption) {
-        for step in world.bug?.apply(to: steps) ?? steps {
-            try world.mayCutPower()
+        for step in environment.bug?.apply(to: steps) ?? steps {
+            try environment.mayCutPower()
             switch step {
             case .write(let target): write(target, block: block, release: release)
             case .sync(let target): disk.sync(SimulatedDisk.file(of: target).number)
@@ -246,9 +221,9 @@ final class SimulatedMachine {
 
     private func write(_ target: DiskStep.Target, block: Int, release: Int) {
         if target == .root(running) || target == .kernel(running) {
-            world.fail("\(name) writes its running slot")
+            environment.fail("\(name) writes its running slot")
         }
-        let corrupts = world.happens(perMillion: 10_000)
+        let corrupts = environment.happens(perMillion: 10_000)
         isCorrupted = isCorrupted || corrupts
         disk.write(
             .block(
@@ -259,7 +234,7 @@ final class SimulatedMachine {
     private func verify(_ target: DiskStep.Target, release: Int) throws(Interruption) {
         guard !disk.holds(release, in: target) else { return }
         if !isCorrupted {
-            world.fail("\(name) has skipped blocks of \(target) that were not durable")
+            environment.fail("\(name) has skipped blocks of \(target) that were not durable")
         }
         try perform(SlotWriter.discard)
         // A damaged root may still be behind saved progress when the loader is what failed.
