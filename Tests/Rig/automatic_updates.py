@@ -49,8 +49,6 @@ def setup():
 
 
 def cleanup():
-    # With the default settings, the machine would reboot into what is installed.
-    configure("n1", "strategy = off")
     martlet("update", "rollback", *N1)
     sh("n1", "rm /etc/martlet/update.conf /etc/martlet/releases.crt; systemctl restart martlet-update")
 
@@ -212,8 +210,8 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
     # It is open now in UTC, but not in that zone.
     follow_server(f"window = {(time.gmtime().tm_hour - 1) % 24}:00 3h\ntime-zone = Asia/Tokyo")
     until("it waits", lambda: "maintenance window" in status()["detail"])
-    assert "downloaded the delta to version 2" in history("n1") and slots()[1] == ("2", "trial")
-    until("the server knows", lambda: server_states() == [("n1", "1", "installed")])
+    assert "downloaded the delta to version 2" in history("n1") and slots()[1] == ("", "empty")
+    until("the server knows", lambda: server_states() == [("n1", "1", "downloaded")])
     # An unhealthy machine would not reboot. The transient unit is gone after the next boot.
     sh("n1", "systemd-run --unit=absent.service sleep infinity")
     configure("n1", "server = http://127.0.0.1:2388/v1/update\nhealth-unit = absent.service\nboot-deadline = 1s\n")
@@ -229,6 +227,8 @@ def test_the_server_halts_and_the_machine_does_not_retry():
     follow_server("")
     until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
     until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
+    until("the rollout has halted", lambda: "the fault is the machine's" in martlet("status", code=None).stdout)
+    martlet("update", "abort")
     assert "has halted" in martlet("update", "check", *N1).stdout
     martlet("update-server", "resume", "stable")
     until("it is offered again", lambda: "version 2 is available" in martlet("update", "check", *N1).stdout)
@@ -252,6 +252,8 @@ def test_a_signed_release_rotates_the_key_and_updates_the_boot_loader():
     martlet("update", "check", *N1, code=None)
     until("version 2.1 is confirmed", lambda: slots() == [("1", "good"), ("2.1", "good")])
     await_event("n1", "updated the boot loader")
+    martlet("update", "rollout")
+    assert query("status")["rollout"]["automatic"]
     node("n1", "cmp", LOADER, "/usr/lib/systemd/boot/efi/systemd-bootx64.efi")
     assert slot("n1") == "b" and query("machine", "list")[0]["version"] == "2.1"
     assert "not a trusted release key" in martlet("update", "install", small_bundle("11"), *N1, code=1).stderr

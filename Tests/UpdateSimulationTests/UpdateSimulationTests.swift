@@ -7,7 +7,7 @@ import UpdateSimulation
         .stalledMemberCounts: 10, .minimumsIgnored: 14, .problemsHidden: 3,
     ]
 
-    @Test(arguments: UpdateSimulation.Scenario.allCases)
+    @Test(arguments: [UpdateSimulation.Scenario.machine, .rollout])
     func updatesSurvivePowerCuts(scenario: UpdateSimulation.Scenario) {
         let reports = (1...20).map { UpdateSimulation.run(scenario, seed: $0) }
         #expect(reports.compactMap(\.violation) == [])
@@ -19,6 +19,19 @@ import UpdateSimulation
         }
         #expect(reports.contains { $0.triesByBIOS > 0 })
         #expect(UpdateSimulation.run(scenario, seed: 1) == reports[0])
+    }
+
+    /// With a multiple of 4 as the seed, the cluster has one machine.
+    @Test(arguments: [[UInt64(1), 2, 3], [4, 8, 12, 16, 20, 24]])
+    func theApplicationsJudgeAutomaticUpdates(seeds: [UInt64]) {
+        let reports = seeds.map { UpdateSimulation.run(.automatic, seed: $0) }
+        #expect(reports.compactMap(\.violation) == [])
+        #expect(reports.contains { $0.rollbacks > 0 && $0.fallbacks == 0 && $0.completions > 0 })
+        #expect(
+            seeds.contains {
+                UpdateSimulation.run(.automatic, seed: $0, .init(rolloutBug: .problemsHidden))
+                    .violation != nil
+            })
     }
 
     @Test(arguments: PlantedBug.allCases) func plantedBugsAreFound(bug: PlantedBug) {

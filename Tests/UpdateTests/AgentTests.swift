@@ -63,21 +63,86 @@ import Wire
             #expect(try answer(.init(.refused(status), running: "1", kept: offer)) == .check)
         }
 
+        /// The leader answers the machine's offer with a rollout.
+        mutating func roll(to stage: RolloutStage) {
+            if view.cluster?.releaseRollout == nil { #expect(next() == nil) }
+            #expect(agent.record(view).offer == UpdateOffer(version: "2", content: "c"))
+            view.cluster?.releaseRollout = ReleaseRollout(
+                attempt: 1, version: "2", content: "c", machines: [.init(name: "m1", stage: stage)],
+                automatic: AutomaticRollout(hasBegun: true))
+        }
+
         mutating func stage() throws {
             try offer()
             view.bundles = [Self.bundle]
+            if agent.policy.strategy == .cluster { roll(to: .changing) }
             #expect(try answer(.done) == .install(Self.bundle, allowsDowngrade: false))
             view.table = MachineModel([Self.good, ("martlet-b+3.conf", "2", 2)]).table
         }
     }
 
-    @Test func aFailedDeltaIsFollowedByTheFullBundle() throws {
-        var machine = Harness()
+    @Test(arguments: [UpdatePolicy.Strategy.off, .cluster])
+    func aFailedDeltaIsFollowedByTheFullBundle(strategy: UpdatePolicy.Strategy) throws {
+        var machine = Harness { $0.strategy = strategy }
         try machine.offer()
         machine.view.bundles = [CachedBundle(version: "2", baseVersion: "1", content: "c")]
+        if strategy == .cluster { machine.roll(to: .preparing) }
         try machine.answer(.failed("damaged"))
-        #expect(machine.next() == .download(Candidate(version: "2", urls: ["u"]), peers: []))
+        let full = Candidate(version: "2", content: strategy == .off ? "" : "c", urls: ["u"])
+        #expect(machine.next() == .download(full, peers: []))
         #expect(machine.agent.journal.failure == nil)
+    }
+
+    @Test func anOfferWaitsForTheLeaderUntilTheSourceWithdrawsIt() throws {
+        var machine = Harness()
+        try machine.offer()
+        machine.view.bundles = [Harness.bundle]
+        #expect(machine.next() == nil && machine.agent.progress.contains("the leading scheduler"))
+        machine.agent.checkNow()
+        try machine.answer(.unavailable("down"))
+        #expect(machine.agent.record(machine.view).offer?.version == "2")
+        machine.agent.checkNow()
+        try machine.answer(.noUpdate(reason: "the group is paused"))
+        #expect(machine.agent.record(machine.view).offer == nil)
+    }
+
+    @Test func anAutomaticRolloutPromptsOneCheck() throws {
+        var machine = Harness()
+        try machine.answer(.noUpdate(reason: ""))
+        machine.view.cluster?.releaseRollout = ReleaseRollout(version: "2", automatic: .init())
+        #expect((0..<4).map { _ in machine.next() }.contains(.check))
+        try machine.answer(.noUpdate(reason: "this machine comes later"))
+        #expect((0..<4).compactMap { _ in machine.next() } == [])
+    }
+
+    @Test func aPauseRejectsNoRelease() throws {
+        var machine = Harness()
+        try machine.stage()
+        machine.roll(to: .pending)
+        #expect(machine.next() == .rollBack)
+        machine.agent.rolledBack(from: machine.view)
+        #expect(machine.agent.journal.rejected == [])
+    }
+
+    @Test func theSourceHearsOfAnAutomaticRolloutAndOfItsRollback() throws {
+        var machine = Harness()
+        try machine.stage()
+        #expect(machine.agent.next(machine.view) == .report(.installed))
+        let view = machine.view
+        machine = Harness(journal: machine.agent.journal)
+        machine.view = view
+        machine.view.table =
+            MachineModel(running: .b, [Harness.good, ("martlet-b.conf", "2", 2)]).table
+        #expect(machine.agent.next(machine.view) == .report(.rebooted))
+        #expect(machine.agent.record(machine.view).updated == view.time)
+        try machine.answer(.noUpdate(reason: ""))
+        machine.view.table = MachineModel([Harness.good, ("martlet-b.conf", "2", 0)]).table
+        machine.view.cluster?.releaseRollout?.turnBack(because: "the database failed")
+        machine.view.cluster?.releaseRollout?.phase = .finished
+        #expect(try machine.answer(.offered([Candidate(version: "2")])) == .check)
+        #expect(machine.agent.next(machine.view) == .report(.fellBack))
+        let record = machine.agent.record(machine.view)
+        #expect(record.offer == nil && record.failure?.reason == "the database failed")
     }
 
     @Test func failedChecksBackOffUpToALimit() throws {
@@ -173,7 +238,7 @@ import Wire
     }
 
     @Test func aReleaseThatFailedOnAPeerIsWithdrawn() throws {
-        var machine = Harness()
+        var machine = Harness { $0.strategy = .off }
         try machine.stage()
         machine.view.cluster?.updateRecords["m2"] = UpdateRecord(
             failure: UpdateFailure(version: "2", booted: true))

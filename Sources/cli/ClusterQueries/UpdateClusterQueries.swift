@@ -31,8 +31,10 @@ extension ClusterView {
         let holds = machines { !$0.hold.isEmpty }.map {
             "'\($0)' is on hold: \(updateRecords[$0]!.hold)"
         }
+        let failed =
+            failedAutomaticRollout.map { ["\($0.subject) was rolled back: \($0.cause)"] } ?? []
         return RolloutKind.allCases.filter { active($0) != nil }.compactMap(rolloutLine)
-            + (lockHolders.map(describeLock) + holds).map(\.printable)
+            + (failed + lockHolders.map(describeLock) + holds).map(\.printable)
     }
 
     package var statusJSON: [JSON.Member] {

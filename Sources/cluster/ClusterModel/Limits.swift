@@ -8,6 +8,8 @@ package enum Limits {
     static let shortID = 4
     /// The leading scheduler acts on a rollout within this time.
     static let rolloutStall = Instant.Span.seconds(30)
+    /// The rejected versions that the cluster remembers; the oldest is dropped.
+    static let rejectedVersions = 20
     /// The machines that one line names.
     static let listedMachines = 3
     /// A voter that lags by more log entries cannot be counted on for the quorum.

@@ -13,6 +13,15 @@ extension RolloutStage {
 extension ReleaseRollout {
     package var kind: RolloutKind { config == nil ? .release : .config }
     package var hasEnded: Bool { phase == .finished || phase == .aborted }
+    /// It is automatic, and has not told any machine to install the release yet.
+    package var isPlanning: Bool { automatic?.hasBegun == false && !rollingBack }
+    /// What a machine's record has if its source has offered it this release.
+    package var offer: UpdateOffer { UpdateOffer(version: version, content: content) }
+
+    /// As in `RebootRecord`. The rollout's timeout outranks the machine's.
+    package func drainSeconds(of machine: String, in cluster: ClusterView) -> UInt32 {
+        drainSeconds > 0 ? drainSeconds : cluster.updateRecords[machine]?.drainSeconds ?? 0
+    }
 
     /// What the operator is told when a restored store has a rollout that has not ended.
     package static let pauseNotice =
@@ -26,6 +35,8 @@ extension ReleaseRollout {
     package var waveMachines: [String] { machines.filter(\.stage.isInWave).map(\.name) }
     /// As `RebootRecord.wave` has it.
     package var waveID: UInt64 { (id &+ UInt64(wave)) << 1 | (config == nil ? 0 : 1) }
+
+    package func includes(_ machine: String) -> Bool { machines.contains { $0.name == machine } }
 
     package func isChanging(_ name: String) -> Bool {
         current == name || machines.contains { $0.stage.isChanging && $0.name == name }
@@ -51,6 +62,7 @@ extension ReleaseRollout {
         trials.removeAll { names.contains($0.machine) }
         if !rollingBack { suspect = nil }
         skipped += names
+        automatic?.excluded += names
         if names.contains(current) { current = "" }
     }
 
@@ -86,7 +98,7 @@ extension ReleaseRollout {
             : "\(machines.count - left) of \(counted(machines.count, "machine")) updated"
         switch phase {
         case .finished: return rollingBack ? "rolled back" : "complete"
-        case .aborted: return "aborted"
+        case .aborted: return machines.isEmpty ? "aborted: no machine is left in it" : "aborted"
         case .halted: return "halted: \(halt)"
         case .paused: return "paused\(halt.isEmpty ? "" : ", because \(halt)"); \(count)"
         case .running, .unrecognized:
@@ -141,7 +153,7 @@ extension ReleaseRollout {
             "version": .string(version), "phase": .string(phase),
             "rolling_back": .bool(rollingBack), "current": .string(current),
             "cause": .string(cause), "halt": .string(halt), "wave": .count(wave),
-            "waiting": .string(waiting),
+            "waiting": .string(waiting), "automatic": .bool(automatic != nil),
             "deadline": deadline == 0 ? .null : .string(UTC.text(seconds: deadline)),
             "machines": .array(rows),
         ])

@@ -35,6 +35,22 @@ extension ClusterView {
     /// That of a release.
     package var activeRollout: ReleaseRollout? { active(.release) }
 
+    /// The versions that only an operator installs, because a rollout has given them up. One that has
+    /// ended for lack of machines says nothing about its release.
+    package var rejectedVersions: [String] {
+        guard let last = releaseRollout else { return [] }
+        let isGivenUp =
+            last.hasEnded && (last.rollingBack || last.phase == .aborted && !last.machines.isEmpty)
+        return (last.rejected + (isGivenUp ? [last.version] : [])).suffix(Limits.rejectedVersions)
+    }
+
+    /// The last rollout of a release, if it was automatic and has been rolled back.
+    package var failedAutomaticRollout: ReleaseRollout? {
+        releaseRollout.flatMap {
+            $0.automatic != nil && $0.rollingBack && $0.phase == .finished ? $0 : nil
+        }
+    }
+
     package func rolloutJSON(_ kind: RolloutKind) -> JSON { self[kind]?.json(in: self) ?? .null }
 
     /// The machines whose record passes the test, by name.

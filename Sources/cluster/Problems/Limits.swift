@@ -29,6 +29,12 @@ enum Limits {
     static let join = Instant.Span.seconds(300)
     /// A coordinated reboot outside a rollout may take this long.
     static let reboot = Instant.Span.seconds(900)
+    /// An automatic rollout may be blocked for this long.
+    static let blockedRollout = Instant.Span.seconds(600)
+    /// A release that was rolled back is a warning for this many seconds, unless another follows.
+    static let rejectionSeconds: UInt64 = 7 * 86_400
+    /// A problem names a release if it began within these seconds of martlet-update's first start on it.
+    static let releaseSeconds: (before: UInt64, after: UInt64) = (10, 900)
 
     /// The newest backup may be this old. An older one is a problem after the second time.
     static let backupSeconds: UInt64 = 3 * 3_600

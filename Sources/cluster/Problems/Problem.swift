@@ -42,6 +42,8 @@ package struct Problem: Equatable, Sendable {
         case imageDegraded = "image-degraded"
         case rolloutHalted = "rollout-halted"
         case rolloutRollingBack = "rollout-rolling-back"
+        case rolloutBlocked = "rollout-blocked"
+        case releaseRejected = "release-rejected"
         case updateAlarm = "update-alarm"
         case updateStopped = "update-stopped"
         case crashLoop = "crash-loop"

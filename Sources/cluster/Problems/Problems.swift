@@ -43,11 +43,13 @@ extension ClusterView {
         if let outage = store?.outage { return [outage] }
         let reboots = PlannedReboots(self, at: now)
         var units = UnitRules(self, reboots, at: now)
-        return storeFindings(reboots, at: now) + machineFindings(reboots)
+        let all =
+            storeFindings(reboots, at: now) + machineFindings(reboots)
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
             + jobFindings(at: now)
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
+        return all.map { namingRelease(in: $0, at: now) } + releaseFindings(at: now)
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before.

@@ -25,7 +25,7 @@ struct RecentChange {
         command = update?.before.isEmpty == false ? "martlet unit revert \(owner.shellWord)" : nil
     }
 
-    private static func last(of owner: String, _ update: RolloutRecord?, in view: ClusterView)
+    static func last(of owner: String, _ update: RolloutRecord?, in view: ClusterView)
         -> (name: String, time: UInt64)?
     {
         let project = String(owner.prefix { $0 != ":" })

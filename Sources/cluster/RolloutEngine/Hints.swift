@@ -6,7 +6,7 @@ extension ClusterView {
     /// Units go to the machines that are done, and keep away from a change that has failed.
     package var rolloutHints: RolloutHints {
         var hints = RolloutHints()
-        for rollout in RolloutKind.allCases.compactMap(active) {
+        for rollout in RolloutKind.allCases.compactMap(active) where !rollout.isPlanning {
             for trial in rollout.trials where rollout.phase != .halted {
                 hints.trials[trial.unit] = trial.machine
             }

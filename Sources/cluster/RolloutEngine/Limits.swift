@@ -13,8 +13,11 @@ package enum RolloutLimits {
     static let verification: UInt64 = 600
     /// For a download, a drain, the disruption budget, and a machine that is offline or on hold.
     static let wait: UInt64 = 1_800
-    /// After this time a wave begins without the machines that have not installed the release.
+    /// After this time a wave begins without the machines that have not installed the release, and an
+    /// automatic rollout without those that were not offered it.
     static let stragglers: UInt64 = 120
+    /// After this time an automatic rollout begins although units are still starting.
+    static let steady: UInt64 = 300
     /// For the scheduler to begin a trial.
     static let trialStart: UInt64 = 30
     /// The most trials on one machine.

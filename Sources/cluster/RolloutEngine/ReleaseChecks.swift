@@ -42,6 +42,10 @@ extension RolloutPlan {
 
     private var isAlone: Bool { view.machineNames.count == 1 }
 
+    private func waitsForDrain(of machine: String) -> Bool {
+        options.drainTimeout == nil && draft.drainSeconds(of: machine, in: view) == 0 && !isAlone
+    }
+
     private mutating func check(_ release: Release, on name: String) {
         guard let record = view.updateRecords[name] else {
             return blockers.append(
@@ -112,7 +116,7 @@ extension RolloutPlan {
                     "'\(unit)' is down while it moves off '\(name)': it never runs twice")
             case .staysWithData(let unit, let volume): keep(unit, with: volume, on: name)
             case .stays(let unit, let reason) where entry.outages.contains(unit):
-                guard options.drainTimeout == nil, !isAlone else {
+                guard waitsForDrain(of: name) else {
                     warnings.append("'\(unit)' is down while '\(name)' reboots")
                     continue
                 }
@@ -129,7 +133,7 @@ extension RolloutPlan {
         warnings.append(
             "'\(unit)' is down while '\(machine)' reboots: it stays with the \(volume)")
         guard view.lacksVolumeRecord(unit),
-            options.drainTimeout == nil && !isAlone || view.wouldLoseData(unit, on: machine)
+            waitsForDrain(of: machine) || view.wouldLoseData(unit, on: machine)
         else { return }
         blockers.append(
             "the leading scheduler is of an earlier release, and does not keep '\(unit)' with its data on '\(machine)'. Cordon all machines for this rollout, and add --drain-timeout 1s"

@@ -62,10 +62,12 @@ extension RolloutController {
 
     private mutating func react(to failure: UpdateFailure, at index: Int) {
         let name = rollout.machines[index].name
+        // After a failed download or installation, the machine asks its source again later.
+        let isRetried = rollout.automatic != nil && !failure.booted
         if failure.booted, !failure.machineFault {
             guard !rollout.rollingBack else { return }
             turnBack(because: "version \(rollout.version) failed on '\(name)': \(failure.reason)")
-        } else if !rollout.rollingBack || rollout.machines[index].stage == .changing {
+        } else if !rollout.rollingBack && !isRetried || rollout.machines[index].stage == .changing {
             halt(
                 failure.booted
                     ? "'\(name)' fails the same check on its previous version, so the fault is the machine's: \(failure.reason)"
@@ -83,7 +85,8 @@ extension RolloutController {
         }
         let others = names.filter { !rebooting.contains($0) }
         guard let first = others.first else { return }
-        let limit = RolloutLimits.wait + UInt64(rollout.drainSeconds)
+        let drain = others.map { rollout.drainSeconds(of: $0, in: cluster) }.max() ?? 0
+        let limit = RolloutLimits.wait + UInt64(drain)
         guard time >= max(rollout.stepSince, rollout.since) + limit else {
             let isOffline = cluster.machines[first] == nil
             let reason = "\(listed(machines: others)) \(isOffline ? "to be online" : "to drain")"

@@ -33,29 +33,35 @@ package struct RolloutController {
     var rollout: ReleaseRollout
     private var cachedFindings: Findings?
 
-    /// The rollout's next state; nil if it stays as it is. `time` is in seconds since 1970.
+    /// The rollout's next state; nil if it stays as it is. If no release is being rolled out, it may
+    /// be the start of an automatic rollout. `time` is in seconds since 1970.
     package static func advance(
         _ kind: RolloutKind, in cluster: ClusterView, _ inputs: RolloutInputs = RolloutInputs(),
         at time: UInt64
     ) -> ReleaseRollout? {
-        guard let rollout = cluster.active(kind), cluster.store?.leading != nil,
+        let active = cluster.active(kind)
+        guard let rollout = active ?? (kind == .release ? cluster.automaticRollout(at: time) : nil),
+            cluster.store?.leading != nil,
             let voters = cluster.store?.voters(on: cluster.machines),
             kind == .config || !cluster.hasLegacyController(among: voters)
         else { return nil }
         var controller = RolloutController(
             cluster: cluster, inputs: inputs, voters: voters, time: time, rollout: rollout)
         controller.advance()
-        return controller.rollout == rollout ? nil : controller.rollout
+        return controller.rollout == active ? nil : controller.rollout
     }
 
     private mutating func advance() {
         (rollout.waiting, rollout.deadline) = ("", 0)
         guard !pauseIfRestored() else { return }
         if rollout.stepSince == 0 { rollout.stepSince = time }
+        if rollout.isPlanning { beginIfPossible() }
+        guard !rollout.isPlanning else { return }
         updateMachines()
         if !rollout.hasBaseline { takeBaseline() }
         let wasChanging = rollout.machines.contains(where: \.stage.isChanging)
         if rollout.kind == .release { followRelease() } else { followConfig() }
+        followOffers()
         haltIfLockIsOverdue()
         if rollout.phase != .halted { judge() }
         if !rollout.machines.contains(where: \.stage.isChanging) {
@@ -157,7 +163,7 @@ package struct RolloutController {
                 ? cluster.updateRecords[$0.name] == nil
                 : cluster.provisioning[$0.name] == nil && cluster.machines[$0.name] == nil
         }
-        guard !isLegacy, !rollout.rollingBack else { return }
+        guard !isLegacy, !rollout.rollingBack, rollout.automatic == nil else { return }
         let known = Set(rollout.machines.map(\.name) + rollout.skipped)
         let others = cluster.machines.keys.filter { !known.contains($0) }.sorted()
         rollout.machines += others.filter(needsChange).map {

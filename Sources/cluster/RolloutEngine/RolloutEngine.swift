@@ -2,6 +2,7 @@
 ///
 /// - `RolloutController` moves a rollout's record on. The leading scheduler runs it. Its parts are in
 ///   `Waves`, `ReleaseSteps`, `ConfigSteps` and `Verification`.
+/// - `AutomaticRollouts` starts the rollout of a release that machines have from their sources.
 /// - `WaveOrder` says who comes next, and `WavePlanner` who may go down together.
 /// - `Findings` are the problems of the health rule that a rollout must answer for.
 /// - `RolloutPlan` runs the same order and planner ahead of time, and names what would block them.
@@ -16,6 +17,8 @@
 ///   exceptions are an only member, and a cloud-config on one of two.
 /// - A wave begins, and a rollout completes, only while no application has a new problem.
 /// - A running rollout says what it waits for, and halts when that wait's deadline has passed.
+/// - An automatic rollout changes only machines that were offered its release, and never begins for a
+///   version that a rollout has given up.
 ///
 /// Imports: `ClusterModel`, `Problems`, `Placement`, `Records`, `Plans`, `ReleaseBundle` (for
 /// versions), `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.

@@ -167,11 +167,10 @@ package struct RolloutPlan {
         }
     }
 
-    /// The rollout of a cloud-config that has halted gives way to the corrected one.
     private var conflict: String? { conflict(in: view) }
 
     package func conflict(in view: ClusterView) -> String? {
-        guard let other = view.active(draft.kind), other.kind == .release || other.phase != .halted
+        guard let other = view.active(draft.kind), !other.givesWay
         else { return nil }
         return
             "the rollout of \(other.subject) has not ended: \(other.summary(in: view)). Follow it with '\(other.kind.command) rollout', or abort it"
@@ -273,6 +272,32 @@ package struct RolloutPlan {
             time.nanoseconds / 1_000_000_000, view.store?.clusterID ?? 0
         )
         rollout.machines = steps.map { RolloutMachine($0.machine, of: draft.kind, in: view) }
+        if draft.kind == .release { inherit(into: &rollout) }
         return rollout
+    }
+
+    /// A downgrade rejects the versions that it leaves, or the source would bring them back. The
+    /// machines that a replaced rollout of the same version has changed are part of any rollback.
+    private func inherit(into rollout: inout ReleaseRollout) {
+        let left = steps.map(\.version).filter {
+            ReleaseVersion($0) > ReleaseVersion(draft.version)
+        }
+        rollout.rejected = (view.rejectedVersions + left).withoutRepeats.filter {
+            $0 != draft.version
+        }
+        guard let replaced = view.activeRollout, replaced.version == draft.version else { return }
+        let done = replaced.machines.filter {
+            replaced.hasChanged($0, in: view) && !draft.skipped.contains($0.name)
+        }
+        rollout.machines = done + rollout.machines
+    }
+}
+
+extension ReleaseRollout {
+    /// Whether an operator's rollout may replace it: a cloud-config that has halted, or an automatic
+    /// rollout between two waves.
+    fileprivate var givesWay: Bool {
+        kind == .config
+            ? phase == .halted : automatic != nil && !rollingBack && waveMachines.isEmpty
     }
 }

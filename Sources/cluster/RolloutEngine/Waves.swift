@@ -30,7 +30,7 @@ extension RolloutController {
     }
 
     private func isAvailable(_ name: String) -> Bool {
-        cluster.machines[name] != nil
+        cluster.machines[name] != nil && !isLeaving(name)
             && (rollout.kind == .config || cluster.updateRecords[name]?.hold.isEmpty == true)
     }
 
@@ -68,7 +68,7 @@ extension RolloutController {
 
     /// For a wait without a deadline of its own: the next wait counts from about its end. The record
     /// is not rewritten each second for that.
-    private mutating func postponeDeadlines() {
+    mutating func postponeDeadlines() {
         if time >= rollout.stepSince + RolloutLimits.stragglers { rollout.stepSince = time }
     }
 

@@ -58,6 +58,6 @@ extension World: UpdateEnvironment {
     func didPowerOff(_ name: String) { machine(name).stopWorkloads() }
 
     func didBoot(_ name: String, release: Int) {
-        if release == 2, scenario == .rollout { touched(.release, name) }
+        if release == 2, scenario != .machine { touched(.release, name) }
     }
 }

@@ -24,6 +24,9 @@ package enum UpdateSimulation {
         case machine
         /// Rollouts of a release, a cloud-config or both, through three members and some workers.
         case rollout
+        /// Such a cluster, or one machine with applications, follows a source through a release that
+        /// may be bad, and then a good one.
+        case automatic
     }
 
     package struct Report: Equatable, Sendable {
@@ -51,7 +54,7 @@ package enum UpdateSimulation {
     package struct Options: Sendable {
         package var bug: PlantedBug?
         package var rolloutBug: RolloutBug?
-        /// Of a rollout; nil for 5 to 12.
+        /// Of a rollout; nil for 5 to 12, or for 1, 5 or 6 with automatic updates.
         package var machines: Int?
         /// A good release is rolled out without any fault.
         package var isCalm: Bool

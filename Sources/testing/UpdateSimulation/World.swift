@@ -35,7 +35,9 @@ final class World {
     private(set) var applications: [SimulatedApplication] = []
     private(set) var units: [UnitName] = []
     private(set) var time: UInt64 = 0
-    private(set) var offered = 2
+    var offered = 2
+    /// When the source stops offering release 2.
+    var offerEnd: UInt64?
     private(set) var hasStore = true
     private(set) var kinds: [RolloutKind] = []
     /// Whether the operator pauses and restores, and whether that or a joining machine has happened.
@@ -66,13 +68,14 @@ final class World {
         isCalm = options.isCalm
         firmware = Firmware.allCases[Int(seed % 3)]
         generator = SeededGenerator(seed: seed, name: "updates")
-        let drawn = scenario == .machine ? 1 : 5 + Int(generator.below(8))
+        let isAlone = scenario == .machine || scenario == .automatic && seed % 4 == 0
+        let drawn = isAlone ? 1 : 5 + Int(generator.below(scenario == .automatic ? 2 : 8))
         let count = scenario == .machine ? 1 : options.machines ?? drawn
         let members = (1...min(count, 3)).map { "m\($0)" }
         (self.members, names) = (
             members, (0..<count - members.count).map { "w\($0 + 1)" } + members
         )
-        machines = names.map { SimulatedMachine($0, self) }
+        machines = names.map { SimulatedMachine($0, in: self) }
         byName = Dictionary(uniqueKeysWithValues: zip(names, machines))
         behaviours =
             [.good, .good]
@@ -87,6 +90,15 @@ final class World {
         } else {
             setUpCluster()
         }
+        if scenario == .automatic { setUpSource() }
+    }
+
+    /// The operator rolls out a harmless cloud-config at most.
+    private func setUpSource() {
+        (policy.hasSource, policy.strategy, policy.checkInterval) = (true, .cluster, .seconds(20))
+        (offered, behaviours[3], configEffect) = (1, .good, .nothing)
+        kinds.removeAll { $0 == .release }
+        if names.count == 1 { fragile = nil }
     }
 
     private func setUpCluster() {
@@ -176,7 +188,8 @@ final class World {
 
     /// Whether the first canary must show it. The database and the labelled unit may run elsewhere.
     func isBadEverywhere(_ kind: RolloutKind) -> Bool {
-        let showsAnywhere = ["web", "proxy"].contains(victim.service)
+        let showsAnywhere =
+            ["web", "proxy"].contains(victim.service) || victim.service == "db" && names.count == 1
         guard fragile == nil else { return false }
         return kind == .release
             ? behaviours[2] != .good || breaksApplication && showsAnywhere
@@ -262,9 +275,11 @@ final class World {
     }
 
     private func operate() {
+        if scenario == .automatic { operateSource() }
         guard scenario == .machine else {
             return time == Self.startTime ? beginRollouts() : operateRollouts()
         }
+        operateRollouts()
         if offered < Self.lastRelease, hasOfferEnded || generator.below(100) == 0 { offered += 1 }
     }
 
@@ -295,7 +310,7 @@ final class World {
         (scenario == .machine
             ? offered == Self.lastRelease && hasOfferEnded
             : hasBegun && RolloutKind.allCases.allSatisfy { cluster.active($0) == nil })
-            && isSettled
+            && (scenario != .automatic || offered == 3 && hasDealtWithOffer) && isSettled
     }
 
     func survey(for machine: String) -> RebootSurvey {

@@ -6,7 +6,7 @@ internal import UpdateSimulation
 struct UpdateFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Simulate updates under power cuts instead: 'machine' or 'rollout'.",
+            "Simulate updates under power cuts instead: 'machine', 'rollout' or 'automatic'.",
             valueName: "scenario"))
     var update: UpdateSimulation.Scenario?
 

@@ -30,7 +30,7 @@ struct UpdateFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "What follows an automatic installation: 'cluster' (also 'etcd-lock') reboots with the cluster's reboot lock, 'reboot' reboots without it, and 'off' leaves the reboot to you.",
+            "What follows an automatic download: 'cluster' (also 'etcd-lock') has the cluster roll the release out, 'reboot' installs it and reboots without a rollout, and 'off' installs it and leaves the reboot to you.",
             valueName: "name"))
     var strategy = "cluster"
 

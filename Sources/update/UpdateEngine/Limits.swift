@@ -11,6 +11,8 @@ enum Limits {
     static let reason = 1_000
     /// The first check falls within this time after the start, so that a fleet does not ask at once.
     static let firstCheck = Instant.Span.seconds(5 * 60)
+    /// The same for the check that an automatic rollout prompts.
+    static let promptCheck = Instant.Span.seconds(5)
     /// The pause after a failure doubles from the first to the second.
     static let firstBackoff = Instant.Span.seconds(60)
     static let longestBackoff = Instant.Span.seconds(4 * 3_600)

@@ -9,6 +9,7 @@
 ///
 /// Invariants:
 /// - A coordinated reboot needs the granted lock, and the lock is released only by a healthy machine.
+/// - With the strategy `cluster`, only a rollout installs a release from the source.
 /// - A machine that is unhealthy already begins no trial boot under the lock.
 /// - A version that failed or was rolled back is installed again only on an operator's order.
 ///
@@ -18,7 +19,7 @@ package import Base
 
 /// The settings of update.conf that decisions depend on.
 package struct UpdatePolicy: Equatable, Sendable {
-    /// What follows the installation of a release from the source.
+    /// What follows the download of a release from the source.
     package enum Strategy: String, CaseIterable, Sendable {
         case cluster
         case reboot

@@ -7,12 +7,22 @@ import UpdateConfig
 enum ManPage {
     static var page: RoffPage {
         RoffPage(
-            daemon: MartletUpdate._dumpHelp(), version: DaemonMain.version, [trial, access, files],
+            daemon: MartletUpdate._dumpHelp(), version: DaemonMain.version,
+            [automatic, trial, access, files],
             seeAlso: [
                 ("martlet", 1), ("martlet-update", 1), ("martlet-release", 1), ("systemd-boot", 7),
             ]
         )
     }
+
+    private static let automatic = ManPageSection(
+        "Automatic updates",
+        [
+            "With --source or --server and the strategy 'cluster', the daemon downloads a new "
+                + "release, and the leading scheduler rolls it out in the maintenance window. If the "
+                + "release breaks an application, the machines go back, and that version is not "
+                + "taken again. This also holds for a cluster of one machine."
+        ])
 
     private static let trial = ManPageSection(
         "Trial boots",

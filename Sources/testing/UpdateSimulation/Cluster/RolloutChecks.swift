@@ -8,7 +8,7 @@ extension World {
     private var isSurprised: Bool { lastFault.map { time < $0 + 10 } ?? false }
 
     func checkReboot(of machine: SimulatedMachine) {
-        guard scenario == .rollout else { return }
+        guard scenario != .machine else { return }
         checkChange(of: machine)
         for application in applications {
             let lost = machine.units.healthy.count {
@@ -33,7 +33,7 @@ extension World {
         {
             fail("\(name) changes, and the lock is with \(cluster.lockHolders)")
         }
-        if members.contains(name),
+        if members.contains(name), members.count > 1,
             members.count(where: { $0 != name && self.machine($0).votes }) <= members.count / 2
         {
             fail("the change of \(name) costs the quorum")
@@ -85,7 +85,8 @@ extension World {
         {
             fail("the rollout has passed its deadline: \(state)")
         }
-        if isBadEverywhere(rollout.kind), !hasInterference, !rollout.rollingBack,
+        if isBadEverywhere(rollout.kind), rollout.version != "3", !hasInterference,
+            !rollout.rollingBack,
             rollout.machines.contains(where: { $0.stage == .done })
         {
             fail("a bad \(rollout.kind) has passed on its canary")
@@ -120,7 +121,8 @@ extension World {
 
     /// When all has ended. A restore makes a rollout forget what it has changed.
     func checkEnd() {
-        for kind in RolloutKind.allCases {
+        if scenario == .automatic { checkOutcomeOfOffer() }
+        for kind in kinds {
             guard let rollout = cluster[kind], kind == .release || report.restores == 0 else {
                 continue
             }

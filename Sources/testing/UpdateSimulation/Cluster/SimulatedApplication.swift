@@ -33,7 +33,7 @@ struct SimulatedApplication {
             Name=\(service)
             Port=80
             Check=tcp
-            Minimum=\(minimum)
+            \(minimum > 0 ? "Minimum=\(minimum)" : "")
             [X-Martlet]
             \(placement)
             \(options)
@@ -43,9 +43,19 @@ struct SimulatedApplication {
 
     var units: [UnitName] { name.isTemplate ? (1...count!).map(name.instance) : [name] }
 
+    private static var ofOneMachine: [SimulatedApplication] {
+        var web = SimulatedApplication("web", count: 2, minimum: 0)
+        web.needs = "db"
+        return [
+            web, SimulatedApplication("db", count: 1, minimum: 0, unit: "StateDirectory=db"),
+            SimulatedApplication("proxy", count: nil, minimum: 0),
+        ]
+    }
+
     /// A web tier, a database, a proxy on every machine, a unit that needs a label, and one that
     /// has never worked.
     static func all(machines: Int, _ generator: inout SeededGenerator) -> [SimulatedApplication] {
+        guard machines > 1 else { return ofOneMachine }
         let count = max(3, machines + Int(generator.below(UInt64(machines))))
         var web = SimulatedApplication("web", count: count, minimum: count, options: "CPU=100m")
         let database = SimulatedApplication(

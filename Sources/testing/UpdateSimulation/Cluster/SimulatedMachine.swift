@@ -1,10 +1,11 @@
 internal import Base
 internal import ClusterModel
+internal import RolloutEngine
 internal import Wire
 
 /// An updater with its machine's units, provisioning and store member.
 final class SimulatedMachine: SimulatedUpdater {
-    unowned let world: World
+    var world: World { environment as! World }
     var units = SimulatedUnits()
     var config = SimulatedProvisioning()
     /// Until then its store member takes no entries.
@@ -12,11 +13,6 @@ final class SimulatedMachine: SimulatedUpdater {
     var needsReboot = false
     /// Whether the store has its record.
     private(set) var isRegistered = false
-
-    init(_ name: String, _ world: World) {
-        self.world = world
-        super.init(name, in: world)
-    }
 
     var isOnline: Bool { agent != nil && !config.isCutOff }
     var isStalled: Bool { world.time < stallEnd }

@@ -13,7 +13,7 @@ extension World {
         if names.count < World.largeCluster { options.parallel = 1 + Int(generator.below(4)) }
         var release = RolloutPlan.Release(version: "2")
         release.content = "2"
-        machines[machines.count - 1].bundles = [CachedBundle(version: "2", content: "2")]
+        if scenario == .rollout { machines[machines.count - 1].receive(release: 2) }
         let config = ConfigChange(jobSeconds: 5, confirmationSeconds: 30, selector: "all")
         for kind in kinds {
             let change: RolloutPlan.Change =

@@ -37,12 +37,13 @@ struct SimulatedScheduler {
             uniqueKeysWithValues: effects.probes.map {
                 ($0, world.machine($0.machine).config.isWalled ? $0.addresses : [])
             })
-        for kind in RolloutKind.allCases where world.cluster.active(kind) != nil {
+        for kind in RolloutKind.allCases {
+            let wasActive = world.cluster.active(kind) != nil
             let view = world.rolloutBug?.distort(world.cluster) ?? world.cluster
             if let next = RolloutController.advance(kind, in: view, world.inputs, at: world.time) {
                 world.write(next.writes)
             }
-            world.check(world.cluster[kind]!)
+            if wasActive, world.scenario != .machine { world.check(world.cluster[kind]!) }
         }
     }
 

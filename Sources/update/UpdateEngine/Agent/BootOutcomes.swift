@@ -9,6 +9,9 @@ package import Wire
 extension UpdateAgent {
     mutating func settle(_ view: MachineView) {
         let table = view.table
+        if journal.pending?.version == table.runningRelease, journal.pending?.booted == 0 {
+            journal.pending?.booted = view.time
+        }
         guard !table.isTrialBoot else { return }
         if let pending = journal.pending { settle(pending, view) }
         if table.state(of: table.passive) == .bad, let entry = table.entry(of: table.passive) {
@@ -17,6 +20,7 @@ extension UpdateAgent {
         if view.staged == nil || view.startsTrial { journal.followsRollback = false }
         restoreFloor(view)
         journal.floor = floor(view)
+        settleOffer(view)
         if let cluster = view.cluster, cluster.rebootLocks[view.name] == nil {
             journal.baseline = []
         }
@@ -48,12 +52,12 @@ extension UpdateAgent {
             (journal.confirmed, journal.floor, journal.failure) = (pending, pending.version, nil)
             journal.rejected.removeAll { $0 == pending.version }
             journal.note("confirmed version \(pending.version)", at: view.time)
-            report(.rebooted, for: pending.origin)
+            report(.rebooted, of: pending.version, for: pending.origin)
         } else if view.table.state(of: view.table.passive) == .bad, let failure = view.bootFailure,
             failure.release == pending.version
         {
             fail(pending.version, failure.reason, attempt: pending.attempt, booted: true, view)
-            report(.fellBack, for: pending.origin)
+            report(.fellBack, of: pending.version, for: pending.origin)
             beginDiagnosis(view)
         }
     }
@@ -70,8 +74,12 @@ extension UpdateAgent {
             at: view.time)
     }
 
-    mutating func report(_ event: OmahaEvent, for origin: UpdateOrigin) {
-        if origin == .source, policy.hasSource { reports.append(event) }
+    /// The source hears only of the releases that it has offered.
+    mutating func report(_ event: OmahaEvent, of version: String, for origin: UpdateOrigin) {
+        guard policy.hasSource, origin == .source || journal.offer?.version == version else {
+            return
+        }
+        reports.append(event)
     }
 
     /// The highest version that was confirmed since the last downgrade.
@@ -88,6 +96,12 @@ extension UpdateAgent {
             progress: progress,
             hold: journal.hold, failure: diagnosisEnd == nil ? journal.failure : nil,
             alarms: alarms(view), windows: policy.windows.map(\.text), releases: journal.releases)
+        if view.table.hasFallback {
+            let running = [journal.pending, journal.confirmed].first {
+                $0?.version == record.version
+            }
+            record.updated = running??.booted ?? 0
+        }
         describeRollout(in: &record, view)
         return record
     }

@@ -12,7 +12,7 @@ extension UpdateAgent {
     }
 
     /// Whether the pending release needs neither a rollout nor an operator to be booted.
-    var rebootsUnasked: Bool { journal.pending?.origin == .source && policy.strategy != .off }
+    var rebootsUnasked: Bool { journal.pending?.origin == .source && policy.strategy == .reboot }
 
     /// Nil if the machine should not reboot now. If one is pending, `progress` then says why.
     mutating func rebootOrder(_ view: MachineView) -> RebootOrder? {
@@ -26,13 +26,12 @@ extension UpdateAgent {
             return rebootOrder(in: rollout, view)
         }
         guard rebootsUnasked, journal.hold.isEmpty,
-            view.cluster?.activeRollout == nil, failedPeer(staged, view) == nil
+            !isSuspendedByRollout(view), clusterRefusal(of: staged, view) == nil
         else {
             progress = "waiting for a reboot into version \(staged)"
             return nil
         }
-        guard awaitWindow(view) else { return nil }
-        return policy.strategy == .reboot ? .now : .withLock(drainSeconds: policy.drainSeconds)
+        return awaitWindow(view) ? .now : nil
     }
 
     private mutating func rebootOrder(in rollout: ReleaseRollout, _ view: MachineView)
@@ -53,7 +52,7 @@ extension UpdateAgent {
         return policy.windows.isEmpty || policy.windows.contains { $0.contains(localTime: time) }
     }
 
-    private mutating func awaitWindow(_ view: MachineView) -> Bool {
+    mutating func awaitWindow(_ view: MachineView) -> Bool {
         guard !isInWindow(view) else { return true }
         progress =
             "waiting for a maintenance window (\(policy.windows.map(\.text).joined(separator: "; ")))"

@@ -8,7 +8,7 @@ extension UpdateAgent {
     /// The running rollout, if this machine is in it, is not on hold, and has not failed in it.
     func runningRollout(_ view: MachineView) -> ReleaseRollout? {
         guard let rollout = view.cluster?.activeRollout, rollout.phase == .running,
-            rollout.machines.contains(where: { $0.name == view.name }),
+            rollout.includes(view.name),
             journal.failure?.attempt != rollout.attempt, journal.hold.isEmpty
         else { return nil }
         return rollout
@@ -29,7 +29,10 @@ extension UpdateAgent {
     }
 
     mutating func rolloutAction(_ view: MachineView) -> Action? {
-        if isAbandoned(view) { return .rollBack }
+        if isAbandoned(view) {
+            isPostponing = true
+            return .rollBack
+        }
         if isRollbackAbandoned(view) {
             journal.rejected.removeAll { $0 == view.table.runningRelease }
             return .cancelRollback
@@ -46,17 +49,25 @@ extension UpdateAgent {
             return hasVersion && turn == .changing && !isStaged(for: rollout, view)
                 ? rollBack(rollout, view) : nil
         }
-        guard !hasVersion else { return nil }
-        let candidates = [view.table.runningRelease, ""].map {
-            Candidate(version: rollout.version, baseVersion: $0, content: rollout.content)
+        let isOffered = journal.offer == rollout.offer
+        guard !hasVersion, isOffered || rollout.automatic == nil || turn == .changing else {
+            return nil
+        }
+        let sources = isOffered ? offered(rollout.offer) : []
+        let candidates = [view.table.runningRelease, ""].map { base in
+            Candidate(
+                version: rollout.version, baseVersion: base, content: rollout.content,
+                urls: sources.first { $0.baseVersion == base }?.urls ?? [])
         }
         return stage(
             candidates, for: rollout, installs: [.preparing, .changing].contains(turn), view)
     }
 
     /// A release that was installed for a rollout must not start by accident once that has turned away.
+    /// Nor must one that was installed before the strategy became `cluster`.
     private func isAbandoned(_ view: MachineView) -> Bool {
-        guard let cluster = view.cluster, view.staged != nil, journal.pending?.origin == .rollout
+        guard let cluster = view.cluster, view.staged != nil, let origin = journal.pending?.origin,
+            origin == .rollout || origin == .source && followsSource
         else { return false }
         return cluster.activeRollout.map { !isInstalled(for: $0, view) } ?? true
     }
@@ -69,10 +80,14 @@ extension UpdateAgent {
 
     /// What the rollout's controller needs to know besides the slots.
     func describeRollout(in record: inout UpdateRecord, _ view: MachineView) {
-        record.followsStages = true
-        guard let rollout = view.cluster?.releaseRollout else { return }
-        record.outsideWindow = !rollout.hasEnded && !rollout.ignoreWindows && !isInWindow(view)
-        if rollout.rollingBack, journal.pending?.origin != .rollout {
+        (record.followsStages, record.followsSource) = (true, followsSource)
+        (record.offer, record.drainSeconds) = (journal.offer, policy.drainSeconds)
+        let needsWindow =
+            view.cluster?.activeRollout.map { !$0.ignoreWindows } ?? (journal.offer != nil)
+        record.outsideWindow = needsWindow && !isInWindow(view)
+        if let rollout = view.cluster?.releaseRollout, rollout.rollingBack,
+            journal.pending?.origin != .rollout
+        {
             record.withdrawn = rollout.attempt
         }
     }

@@ -9,44 +9,54 @@ internal import Wire
 extension UpdateAgent {
     mutating func sourceAction(_ view: MachineView) -> Action? {
         if let staged = view.staged, journal.pending?.origin == .source,
-            failedPeer(staged, view) != nil
+            clusterRefusal(of: staged, view) != nil
         {
             return .rollBack
         }
         guard let version = offer.first?.version else { return nil }
+        if version == journal.offer?.version, journal.hold.isEmpty { return nil }
         if let reason = objection(to: version, view) {
             if progress.isEmpty { progress = "not installing version \(version): \(reason)" }
             return nil
         }
         guard version != view.table.runningRelease, version != view.staged else { return nil }
-        return stage(offer, for: nil, installs: true, view)
+        return followsSource ? prepareOffer(view) : stage(offer, for: nil, installs: true, view)
     }
 
     private func objection(to version: String, _ view: MachineView) -> String? {
         if version == view.table.runningRelease || version == view.staged { return nil }
         if let reason = refusal(of: version, view) { return reason }
         if !journal.hold.isEmpty { return "the machine is on hold" }
-        if view.cluster?.activeRollout != nil { return "a rollout is in progress" }
+        if isSuspendedByRollout(view) { return "a rollout is in progress" }
         if let staged = view.staged, journal.pending?.origin != .source {
             return "version \(staged) waits for its reboot"
         }
         return nil
     }
 
+    /// An automatic rollout leaves the other machines to their sources, unless it has turned back.
+    func isSuspendedByRollout(_ view: MachineView) -> Bool {
+        guard let rollout = view.cluster?.activeRollout else { return false }
+        return rollout.automatic == nil || rollout.rollingBack || rollout.includes(view.name)
+    }
+
     /// The objections that waiting does not end.
-    private func refusal(of version: String, _ view: MachineView) -> String? {
+    func refusal(of version: String, _ view: MachineView) -> String? {
         if ReleaseVersion(version) < ReleaseVersion(floor(view)) {
             return "it is older than version \(floor(view))"
         }
         if journal.rejected.contains(version) { return "it failed here or was rolled back" }
-        return failedPeer(version, view).map { "it failed on '\($0)'" }
+        return clusterRefusal(of: version, view)
     }
 
     /// So that a bad release stops at the first machine even if the source never hears of it.
-    func failedPeer(_ version: String, _ view: MachineView) -> String? {
-        view.cluster?.machines { record in
+    func clusterRefusal(of version: String, _ view: MachineView) -> String? {
+        if view.cluster?.rejectedVersions.contains(version) == true {
+            return "its rollout was rolled back or aborted"
+        }
+        return view.cluster?.machines { record in
             record.failure.map { $0.booted && !$0.machineFault && $0.version == version } == true
-        }.first
+        }.first.map { "it failed on '\($0)'" }
     }
 
     mutating func finishCheck(_ outcome: Outcome, _ view: MachineView) {
@@ -67,21 +77,24 @@ extension UpdateAgent {
                 "no update" + (reason.isEmpty ? "" : ": \(reason.prefix(Limits.reason))"), view)
         case .done, .surveyed: preconditionFailure("a check has an answer")
         }
+        dropWithdrawnOffer(view)
         if offer.first?.version != journal.failure?.version || offer.isEmpty { sourceFailures = 0 }
         nextCheck = view.now + jittered(policy.checkInterval, percent: 10)
     }
 
     private mutating func accept(_ candidates: [Candidate], _ view: MachineView) {
-        let (previous, version) = (offer.first?.version, candidates[0].version)
+        let (previous, version) = (
+            offer.first?.version ?? journal.offer?.version, candidates[0].version
+        )
         offer = candidates
         // The first report is sent early in a boot, and is often lost.
-        if hasFallenBack(from: version), version != view.staged { report(.fellBack, for: .source) }
+        if hasFallenBack(from: version), version != view.staged { reports.append(.fellBack) }
         let isCurrent = version == view.table.runningRelease
         noteCheck(isCurrent ? "up to date" : "version \(version) is available", view)
         if version != previous, !isCurrent, version != view.staged,
             objection(to: version, view) == nil
         {
-            report(.downloadStarted, for: .source)
+            reports.append(.downloadStarted)
         }
     }
 
@@ -102,10 +115,11 @@ extension UpdateAgent {
     /// The check stays due, so that it is repeated once after the report.
     private mutating func endUpdate(with event: OmahaEvent, isRepeated: Bool, _ view: MachineView) {
         offer = []
+        dropWithdrawnOffer(view)
         guard !isRepeated else {
             return failCheck("the server still counts an earlier update as in progress", view)
         }
-        report(event, for: .source)
+        reports.append(event)
         hasEndedUpdate = true
     }
 

@@ -14,7 +14,7 @@ extension UpdateAgent {
         let attempt = rollout?.attempt ?? 0
         if failed.attempt != attempt { failed = (attempt, []) }
         let usable = candidates.filter { !hasFailed($0) }
-        if let bundle = usable.compactMap({ view.bundles.first(where: $0.matches) }).first {
+        if let bundle = cachedBundle(of: candidates, view) {
             guard installs else { return nil }
             progress = "installing version \(bundle.version)"
             replaced = journal.pending
@@ -39,6 +39,11 @@ extension UpdateAgent {
         return .download(candidate, peers: peers.shuffled(using: &generator))
     }
 
+    func cachedBundle(of candidates: [Candidate], _ view: MachineView) -> CachedBundle? {
+        candidates.filter { !hasFailed($0) }.compactMap { view.bundles.first(where: $0.matches) }
+            .first
+    }
+
     private func hasFailed(_ candidate: Candidate) -> Bool {
         failed.bundles.contains {
             $0.version == candidate.version && $0.baseVersion == candidate.baseVersion
@@ -49,26 +54,30 @@ extension UpdateAgent {
 
     mutating func finishDownload(_ candidate: Candidate, _ outcome: Outcome, _ view: MachineView) {
         switch outcome {
-        case .unavailable(let reason) where origin == .rollout && candidate.baseVersion.isEmpty:
+        case .unavailable(let reason)
+        where origin == .rollout && candidate.baseVersion.isEmpty && candidate.urls.isEmpty:
             wait("waiting to download version \(candidate.version): \(reason)", view)
         case .unavailable(let reason), .failed(let reason):
             giveUp(candidate, reason, .downloadFailed, view)
         case .done, .offered, .inProgress, .noUpdate, .surveyed:
             let kind = candidate.baseVersion.isEmpty ? "" : "the delta to "
             journal.note("downloaded \(kind)version \(candidate.version)", at: view.time)
-            report(.downloadFinished, for: origin)
+            report(.downloadFinished, of: candidate.version, for: origin)
         }
     }
 
     mutating func finishInstall(_ bundle: CachedBundle, _ outcome: Outcome, _ view: MachineView) {
-        guard case .failed(let reason) = outcome else { return report(.installed, for: origin) }
+        guard case .failed(let reason) = outcome else {
+            return report(.installed, of: bundle.version, for: origin)
+        }
         journal.pending = replaced
         giveUp(
             Candidate(version: bundle.version, baseVersion: bundle.baseVersion), reason,
             .installFailed, view)
     }
 
-    /// After a delta comes the full bundle. After that the source is asked again later, and a rollout halts.
+    /// After a delta comes the full bundle. After that the source is asked again later, and an
+    /// operator's rollout halts.
     private mutating func giveUp(
         _ candidate: Candidate, _ reason: String, _ event: OmahaEvent, _ view: MachineView
     ) {
@@ -78,9 +87,9 @@ extension UpdateAgent {
                 "not using a delta to version \(candidate.version): \(reason)", at: view.time)
         }
         fail(candidate.version, reason, attempt: failed.attempt, view)
-        report(event, for: origin)
-        guard origin == .source else { return }
-        offer = []
+        report(event, of: candidate.version, for: origin)
+        guard origin == .source || journal.offer?.version == candidate.version else { return }
+        (offer, journal.offer) = ([], nil)
         backOff(view)
     }
 }

@@ -53,6 +53,10 @@ package struct UpdateAgent: Sendable {
     var nextCheck = Instant.never
     var sourceFailures = 0
     var offer: [Candidate] = []
+    /// Of the last automatic rollout that this daemon has seen.
+    var lastAutomaticVersion = ""
+    /// The present action withdraws a release that nothing speaks against.
+    var isPostponing = false
     /// The bundles that failed since the last check, or in the rollout attempt that is named.
     var failed: (attempt: UInt64, bundles: [Candidate]) = (0, [])
     /// What was pending before the current installation. It is still staged if that is refused.
@@ -91,6 +95,7 @@ package struct UpdateAgent: Sendable {
         guard !isRebooting else { return nil }
         defer { (survey, isHealthy) = (nil, false) }
         settle(view)
+        checkForAutomaticRollout(view)
         progress = view.table.isTrialBoot ? "verifying its boot" : ""
         guard !view.table.isTrialBoot else { return nil }
         guard diagnosisEnd == nil else { return diagnose(view) }
@@ -103,8 +108,10 @@ package struct UpdateAgent: Sendable {
         if reboot == nil, let lock = view.cluster?.rebootLocks[view.name], lock.exclusive {
             return release(lock, view)
         }
-        return rolloutAction(view) ?? sourceAction(view) ?? reboot.flatMap { pursue($0, view) }
-            ?? dueCheck(view)
+        let action =
+            rolloutAction(view) ?? sourceAction(view) ?? reboot.flatMap { pursue($0, view) }
+        describeOffer(view)
+        return action ?? dueCheck(view)
     }
 
     package func isCheckDue(at now: Instant) -> Bool { now >= nextCheck }
@@ -124,6 +131,7 @@ package struct UpdateAgent: Sendable {
     }
 
     package mutating func finish(_ action: Action, _ outcome: Outcome, _ view: MachineView) {
+        isPostponing = false
         switch (action, outcome) {
         case (.report, _): reports.removeFirst()
         case (.check, _): finishCheck(outcome, view)
@@ -168,6 +176,7 @@ package struct UpdateAgent: Sendable {
     package mutating func installed(_ release: PendingUpdate, byOperator: Bool, at time: UInt64) {
         if byOperator {
             journal.pending = release
+            if journal.offer?.version != release.version { journal.offer = nil }
         } else {
             journal.pending?.expires = release.expires
         }
@@ -178,7 +187,7 @@ package struct UpdateAgent: Sendable {
     package mutating func rolledBack(from view: MachineView) {
         let isWithdrawn = view.staged != nil && view.table.state(of: view.table.passive) != .good
         let version = isWithdrawn ? view.staged! : view.table.runningRelease
-        journal.reject(version)
+        if !isPostponing { journal.reject(version) }
         journal.note(
             "\(isWithdrawn ? "withdrew" : "rolled back from") version \(version)", at: view.time)
     }
