@@ -332,6 +332,13 @@ let package = Package(
                 "Wire", "Base",
             ]),
         library(
+            "scheduler/Leading",
+            [
+                "Scheduling", "Projects", "RolloutEngine", "VolumeControl", "NetworkAllocation",
+                "IngressModel", "ImageCatalog", "Timeline", "Problems", "Placement", "Records",
+                "ClusterModel", "Volumes", "Wire", "Base",
+            ]),
+        library(
             "scheduler/Fleet",
             ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
         library("scheduler/Compose", ["Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
@@ -350,13 +357,12 @@ let package = Package(
             [
                 "VolumeControl", "VolumeFiles",
                 "ImageCatalog", "ImageFormat",
-                "IngressModel",
-                "NetworkModel", "NetworkAllocation",
-                "RolloutEngine", "UserOperations", "Prometheus", "ClusterOperations", "Fetch",
+                "Leading", "NetworkModel", "UserOperations", "Prometheus", "ClusterOperations",
+                "Fetch",
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
-                "Timeline", "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
+                "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
-                "Diagnostics", "Tunnels", "Projects",
+                "Diagnostics", "Tunnels",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -621,13 +627,16 @@ let package = Package(
         tests(
             "PlansTests",
             ["Plans", "Records", "Volumes", "ClusterModel", "UnitFiles", "Wire", "Base"]),
-        tests("ProblemsTests", ["Problems", "ClusterModel", "Prometheus", "Wire", "Base"]),
+        tests(
+            "ProblemsTests", ["Problems", "Volumes", "ClusterModel", "Prometheus", "Wire", "Base"]),
         tests(
             "ProjectsTests",
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
                 "Base",
             ]),
+        tests(
+            "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),
         tests("TunnelsTests", ["Tunnels", "Client", "EventLoop", "Wire", "Base"]),
         tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),

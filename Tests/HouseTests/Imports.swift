@@ -18,7 +18,7 @@ enum Layers {
         "Simulation", "ClusterSimulation", "KeyImport",
         "CloudConfig", "Prometheus", "TOML", "BootSlots", "Scheduling", "Omaha", "OmahaServer",
         "UpdateEngine", "UpdateSimulation", "Containers", "Compat", "Timeline", "Dashboard",
-        "UserOperations", "Projects", "VolumeControl",
+        "UserOperations", "Projects", "VolumeControl", "Leading",
         "ImageCatalog", "ImageFormat", "PlatformData",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress",

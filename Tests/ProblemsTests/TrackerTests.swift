@@ -2,6 +2,7 @@ import Base
 import ClusterModel
 import Problems
 import Testing
+import Volumes
 import Wire
 
 @Suite struct TrackerTests {
@@ -12,6 +13,9 @@ import Wire
     private var isStoreWritable = true
     private var bodies: [JSON] = []
     private var attempts = 0
+    private var heartbeats = 0
+    private var heartbeatFailure: String?
+    private var isCurrent = true
 
     init() {
         tracker.setURL("http://127.0.0.1/hook")
@@ -22,11 +26,16 @@ import Wire
     private mutating func pass(_ seconds: Int) {
         for _ in 0..<seconds {
             cluster.now = cluster.now + .seconds(1)
-            tracker.observe(cluster.view, isCurrent: true, term: term, at: cluster.now)
+            tracker.observe(cluster.view, isCurrent: isCurrent, term: term, at: cluster.now)
             while let request = tracker.takeRequest(at: cluster.now) {
+                guard let body = request.body else {
+                    heartbeats += 1
+                    tracker.finish(request, failure: heartbeatFailure, at: cluster.now)
+                    continue
+                }
                 attempts += 1
                 if webhookFailure == nil {
-                    bodies.append(try! JSON(parsing: Array(request.body.utf8)))
+                    bodies.append(try! JSON(parsing: Array(body.utf8)))
                 }
                 tracker.finish(request, failure: webhookFailure, at: cluster.now)
             }
@@ -66,7 +75,9 @@ import Wire
         pass(30)
         changeLeader()
         pass(30)
-        #expect(bodies.count == 1 && notices.isEmpty && cluster.view.webhookStatus?.failure == "")
+        #expect(
+            bodies.count == 1 && notices.isEmpty
+                && cluster.view.webhookStatuses[.problems]?.failure == "")
     }
 
     @Test mutating func aProblemIsAnnouncedOnceAcrossAChangeOfLeader() {
@@ -186,6 +197,130 @@ import Wire
         cluster.view.store = StoreReport([SampleCluster.member(1, leader: 0)])
         pass(60)
         #expect(notices == ["firing clock/m2", "firing store/quorum"])
+    }
+
+    private mutating func setConflict(_ reason: String, for seconds: Int) {
+        cluster.view.nameConflicts["m1"] = NameConflict(reason: reason)
+        pass(seconds)
+    }
+
+    @Test mutating func eachCauseThatLastsIsAnnouncedOnce() {
+        setConflict("first", for: 30)
+        setConflict("brief", for: 10)
+        setConflict("second", for: 30)
+        #expect(notices.count == 2 && bodies.last?["text"]?.text?.hasSuffix("second") == true)
+        changeLeader()
+        for reason in ["second", "first", "second"] { setConflict(reason, for: 30) }
+        #expect(notices == ["firing name/m1", "firing name/m1"])
+    }
+
+    @Test mutating func anotherNumberIsNoOtherCause() {
+        for reason in ["1 try in 50 s", "2 tries in 1 min 20 s"] { setConflict(reason, for: 30) }
+        #expect(notices.count == 1)
+    }
+
+    @Test mutating func whatAnEarlierReleaseHasAnnouncedIsNotRepeated() {
+        setConflict("first", for: 30)
+        cluster.view.problemRecords["name/m1"]?.announcedCauses = []
+        changeLeader()
+        pass(30)
+        #expect(notices.count == 1)
+    }
+
+    private mutating func dropOut(times: Int) {
+        for _ in 0..<times {
+            let record = cluster.view.machines.removeValue(forKey: "m3")
+            pass(10)
+            cluster.view.machines["m3"] = record
+            pass(15)
+        }
+    }
+
+    @Test mutating func aMachineThatKeepsDroppingOutIsAProblemInBetween() {
+        dropOut(times: 2)
+        #expect(cluster.problems.isEmpty)
+        changeLeader()
+        dropOut(times: 1)
+        #expect(cluster.summary == ["warning machine-unstable outages/m3"])
+        #expect(notices.contains("firing outages/m3"))
+        cluster.now = cluster.now + .seconds(1_800)
+        pass(12)
+        #expect(notices.last == "resolved outages/m3" && cluster.view.outages.isEmpty)
+    }
+
+    @Test mutating func theVolumeOfAnUnstableMachineShouldMoveToItsStandby() {
+        dropOut(times: 3)
+        let copy = VolumeCopy(
+            id: 1, role: .standby, data: VolumeSet(volumes: [VolumeName(name: "data")]),
+            machine: "m2", source: "m3", time: cluster.ago(0))
+        cluster.view.apply(copy.key, copy.encoded)
+        #expect(cluster.problems.map(\.command) == ["martlet volume move data m2"])
+    }
+
+    @Test mutating func aRemovedMachineIsNotUnstable() {
+        dropOut(times: 3)
+        (cluster.view.machines["m3"], cluster.view.updateRecords["m3"]) = (nil, nil)
+        pass(1)
+        #expect(cluster.problems.isEmpty && cluster.view.outages.isEmpty)
+    }
+
+    @Test(arguments: [false, true]) mutating func plannedOutagesAreNotCounted(isDrained: Bool) {
+        let lock = RebootRecord(asked: cluster.ago(1), granted: cluster.ago(0))
+        cluster.view.apply(
+            isDrained ? .mark(of: "m3", MachineMark(draining: true)) : .reboot(of: "m3", lock))
+        dropOut(times: 3)
+        #expect(cluster.view.outages.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    mutating func aLongOutageAfterShortOnesIsAnnouncedWithItsOwnAge(isOfLeader: Bool) throws {
+        cluster.view.volumes = [VolumeRecord(name: "data", unit: "db.service", machine: "m3")]
+        dropOut(times: 6)
+        pass(120)
+        bodies = []
+        if isOfLeader { changeLeader() }
+        cluster.view.machines["m3"] = nil
+        pass(33)
+        let problem = try #require(cluster.problems.first)
+        #expect(problem.cause == "is offline, after 6 outages in the 30 minutes before")
+        #expect(cluster.now.since(problem.since) == .seconds(32))
+        #expect(notices == ["firing machine/m3", "firing volume/m3/data"])
+    }
+
+    @Test mutating func theHeartbeatStopsForAnErrorButNotForAWarning() {
+        tracker.setURL("http://127.0.0.1/ping", of: .heartbeat)
+        setClock(10, for: 121)
+        #expect(heartbeats == 3)
+        for _ in 1...5 {
+            setClock(100, for: 20)
+            setClock(0, for: 5)
+        }
+        #expect(heartbeats == 3)
+        pass(5)
+        #expect(heartbeats == 4)
+    }
+
+    @Test(arguments: ["standby", "stale", "no quorum"])
+    mutating func onlyAnInformedLeaderSendsTheHeartbeat(state: String) {
+        tracker.setURL("http://127.0.0.1/ping", of: .heartbeat)
+        pass(1)
+        (term, isCurrent) = (state == "standby" ? nil : term, state != "stale")
+        if state == "no quorum" {
+            cluster.view.store = StoreReport([SampleCluster.member(2, leader: 0)])
+        }
+        pass(70)
+        #expect(heartbeats == 1)
+    }
+
+    @Test mutating func aFailingHeartbeatIsRetriedAndAnnounced() {
+        tracker.setURL("http://127.0.0.1/ping", of: .heartbeat)
+        heartbeatFailure = "HTTP status 404"
+        pass(20)
+        #expect(heartbeats == 5 && notices == ["firing heartbeat"])
+        #expect(cluster.problems.map(\.command) == ["martlet webhook show --heartbeat"])
+        tracker.setURL(nil, of: .heartbeat)
+        pass(70)
+        #expect(heartbeats == 5 && cluster.problems.isEmpty)
     }
 
     @Test mutating func usersTextStaysTextInTheBody() throws {

@@ -239,8 +239,8 @@ def inject(faults, limit=None, meanwhile=None, shop=UNITS):
     cleared = watch.await_all("cleared", ended, lambda key, found: key not in found, TIMEOUT)
     for name in words:
         print(f"{name}: named after {named[name]:.0f} s, cleared after {cleared[name]:.0f} s", flush=True)
-        told = [(notice["status"], notice["severity"]) for notice in watch.notices()[known:] if notice["id"] == name]
-        assert len(told) == len(set(told)) and [status for status, _ in told].count("resolved") == 1, (name, told)
+        told = [(n["status"], n["severity"], n["kind"], n["cause"]) for n in watch.notices()[known:] if n["id"] == name]
+        assert len(told) == len(set(told)) and [status for status, *_ in told].count("resolved") == 1, (name, told)
     assert not limit or max(*named.values(), *cleared.values()) <= limit, f"it took more than {limit} s"
     shop.await_services()
 

@@ -15,14 +15,20 @@ from releases import FOLDER, command, martlet, query
 
 WEBHOOK = rig_folder() / "webhook.jsonl"
 WEBHOOK_DOWN = pathlib.Path(f"{WEBHOOK}.down")
+HEARTBEAT = pathlib.Path(f"{WEBHOOK}.heartbeat")
+URL = "http://10.99.0.254:9100/"
+
+
+def start_receiver():
+    receiver = pathlib.Path(__file__).with_name("webhook_receiver.py")
+    rig("spawn", sys.executable, receiver, "10.99.0.254", "9100", WEBHOOK)
 
 
 @functools.cache
 def start():
     """Sets the webhook, and returns a browser that shows the overview."""
-    receiver = pathlib.Path(__file__).with_name("webhook_receiver.py")
-    rig("spawn", sys.executable, receiver, "10.99.0.254", "9100", WEBHOOK)
-    until("the webhook works", lambda: martlet("webhook", "set", "http://10.99.0.254:9100/", code=None).returncode == 0)
+    start_receiver()
+    until("the webhook works", lambda: martlet("webhook", "set", URL, code=None).returncode == 0)
     rig("spawn", "env", f"HOME={FOLDER}", *command("dashboard", "--no-browser")[2:])
     log = rig_folder() / "spawn.log"
     link = until("there is a link", lambda: next((w for w in log.read_text().split() if "#ticket=" in w), None))
@@ -97,6 +103,8 @@ def await_no_problems(timeout):
 def no_errors():
     """Neither the CLI, asked all the time, nor the webhook may report an error during the block."""
     await_no_problems(120)
+    martlet("webhook", "set", "--heartbeat", URL, "--timeout", "60s")
+    assert HEARTBEAT.exists()
     errors, answers, is_over, known = [], [], threading.Event(), len(notices())
 
     def watch():

@@ -6,6 +6,7 @@ The last tests plant secrets wherever Martlet meets any, and search support bund
 
 import json
 
+import health_watch
 from nodes import ROOT, destructive, needs, node, rig, slow, until, write
 from secure_cluster import FOLDER, MEMBERS, OPERATOR, WORKER, cloud_config, main, martlet, operator, provision, show
 
@@ -244,8 +245,10 @@ def test_only_the_certificate_of_root_gets_the_diagnostics_of_other_machines():
 
 
 @destructive
-def test_a_support_bundle_needs_no_quorum():
+def test_a_support_bundle_and_the_webhook_need_no_quorum():
     """The last test: two members stay down."""
+    health_watch.start_receiver()
+    until("the webhook works", lambda: operator("webhook", "set", health_watch.URL, check=False).returncode == 0)
     for name in ("n1", "n2"):
         rig("crash", name)
     until("the quorum is lost", lambda: operator("secret", "list", "--timeout", "1s", check=False).returncode)
@@ -255,6 +258,11 @@ def test_a_support_bundle_needs_no_quorum():
     check_worker_and_cluster(files)
     assert all(words in files["missing.txt"] for words in ("machine 'n1'", "machine 'n2'", "no leader")), result
     assert json.loads(files["cluster/health.json"])["problems"]
+
+    rig("crash", "n3")
+    known = len(health_watch.notices())
+    rig("start", "n3")
+    until("it reports after a boot", lambda: "store/quorum" in [n["id"] for n in health_watch.notices()[known:]])
 
 
 if __name__ == "__main__":

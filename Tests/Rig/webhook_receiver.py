@@ -1,6 +1,7 @@
 """A webhook: webhook_receiver.py ADDRESS PORT FILE
 
 It appends each request's body to FILE as one line, and answers 503 instead while FILE.down exists.
+A GET request, which is a heartbeat, creates FILE.heartbeat.
 """
 
 import http.server
@@ -17,6 +18,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             with open(path, "a") as file:
                 file.write(json.dumps(body) + "\n")
         self.send_response(204 if is_accepted else 503)
+        self.end_headers()
+
+    def do_GET(self):
+        pathlib.Path(f"{path}.heartbeat").touch()
+        self.send_response(204)
         self.end_headers()
 
     def log_message(self, *_):

@@ -12,13 +12,12 @@ import Timeline
         backlog.add(entries, at: .zero)
     }
 
-    private mutating func begin(isLeading: Bool = true, second: UInt64 = 0) -> [String] {
-        backlog.beginBatch(isLeading: isLeading, at: .zero + .seconds(second)).map(\.event.text)
+    private mutating func begin(second: UInt64 = 0) -> [String] {
+        backlog.beginBatch(at: .zero + .seconds(second)).map(\.event.text)
     }
 
     @Test mutating func aNewLeaderWritesTheLastMinute() {
         add(0..<2)
-        #expect(begin(isLeading: false).isEmpty)
         #expect(begin(second: 60) == ["0", "1"])
         _ = backlog.finishBatch(succeeded: false)
         #expect(begin(second: 61).isEmpty && !backlog.hasWork)

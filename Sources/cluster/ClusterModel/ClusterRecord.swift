@@ -31,7 +31,8 @@ package enum ClusterRecord: Equatable, Sendable {
     case nameConflict(String, NameConflict?)
     case ban(of: String, BanRecord?)
     case problem(String, ProblemRecord?)
-    case webhookStatus(WebhookStatus?)
+    case webhookStatus(WebhookKind, WebhookStatus?)
+    case outages(of: String, OutageRecord?)
     case backups(of: String, BackupStatus?)
     case caRotation(isUnfinished: Bool)
     case networkStatus(of: String, NetworkStatus?)
@@ -83,7 +84,9 @@ package enum ClusterRecord: Equatable, Sendable {
 
     private static func decodeNested(_ key: [UInt8], _ value: [UInt8]?) -> Self? {
         if let kind = RolloutKind(key: key) { return .rollout(kind, .init(stored: value)) }
-        if key == SystemKeys.webhookStatus { return .webhookStatus(.init(stored: value)) }
+        if let kind = WebhookKind.allCases.first(where: { $0.statusKey == key }) {
+            return .webhookStatus(kind, .init(stored: value))
+        }
         if key == SystemKeys.caRotation { return .caRotation(isUnfinished: value != nil) }
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)
@@ -93,6 +96,9 @@ package enum ClusterRecord: Equatable, Sendable {
         if IngressRecords.owns(key) { return .ingress(key: key, value: value) }
         if let machine = name(SystemKeys.networkStatuses) {
             return .networkStatus(of: machine, NetworkStatus(stored: value))
+        }
+        if let machine = name(SystemKeys.outages) {
+            return .outages(of: machine, OutageRecord(stored: value))
         }
         return name(SystemKeys.updateRecords).map { .update(of: $0, .init(stored: value)) }
             ?? name(SystemKeys.problems).map { .problem($0, .init(stored: value)) }

@@ -53,7 +53,8 @@ package struct ClusterView: Equatable, Sendable {
     package var ingress = IngressRecords()
 
     package var problemRecords: [String: ProblemRecord] = [:]
-    package var webhookStatus: WebhookStatus?
+    package var webhookStatuses: [WebhookKind: WebhookStatus] = [:]
+    package var outages: [String: OutageRecord] = [:]
     package var backups: [String: BackupStatus] = [:]
     package private(set) var isRotatingCA = false
     /// Nil unless the members have been asked.
@@ -112,7 +113,8 @@ package struct ClusterView: Equatable, Sendable {
         case .nameConflict(let name, let conflict): nameConflicts[name] = conflict
         case .ban(let unit, let record): bans[unit] = record
         case .problem(let id, let record): problemRecords[id] = record
-        case .webhookStatus(let status): webhookStatus = status
+        case .webhookStatus(let kind, let status): webhookStatuses[kind] = status
+        case .outages(let name, let record): outages[name] = record
         case .backups(let name, let status): backups[name] = status
         case .caRotation(let isUnfinished): isRotatingCA = isUnfinished
         case .networkStatus(let name, let status): networkStatuses[name] = status
@@ -146,8 +148,8 @@ package struct ClusterView: Equatable, Sendable {
         case .updates:
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
         case .health:
-            (bans, nameConflicts, problemRecords, webhookStatus) = ([:], [:], [:], nil)
-            (backups, isRotatingCA) = ([:], false)
+            (bans, nameConflicts, problemRecords, webhookStatuses) = ([:], [:], [:], [:])
+            (outages, backups, isRotatingCA) = ([:], [:], false)
         }
     }
 

@@ -72,6 +72,17 @@ enum Limits {
     static let flaps = 2
     static let flapWindow = Instant.Span.seconds(600)
     static let flappingEndDelay = Instant.Span.seconds(300)
+    /// An open problem is announced again when another cause, or its return, has lasted this long.
+    /// That is well before a standby copy is promoted.
+    static let changeDelay = Instant.Span.seconds(20)
+    /// The announced causes that a problem's record keeps.
+    static let keptCauses = 8
+    /// A machine is unstable with this many outages within the window.
+    static let unstableOutages = 3
+    static let outageWindow = Instant.Span.seconds(1_800)
+    static let keptOutages = 200
+    /// The time between two calls of the heartbeat's URL.
+    static let heartbeat = Instant.Span.seconds(60)
     /// Problems in one request to the webhook, and records in one transaction.
     static let batch = 100
     /// The problems that a request's `text` names.

@@ -5,10 +5,10 @@ internal import Volumes
 internal import Wire
 
 extension ClusterView {
-    func machineFindings(_ reboots: PlannedReboots) -> [Finding] {
+    func machineFindings(_ reboots: PlannedReboots, at now: Instant) -> [Finding] {
         let ofEach = machineNames.flatMap { name in
             let isRebooting = reboots.machines.contains(name)
-            let transient = machines[name].map { daemons(of: name, $0) } ?? [offline(name)]
+            let transient = machines[name].map { daemons(of: name, $0) } ?? [offline(name, at: now)]
             return transient.map { $0.excused(if: isRebooting) } + disks(of: name)
                 + [clock(of: name), provisioningFailure(of: name), updateAlarms(of: name)]
                 .compactMap { $0.map { Finding($0) } }
@@ -19,7 +19,9 @@ extension ClusterView {
                 run: "martlet update status --all")
             return Finding(problem, after: nil)
         }
-        return ofEach + rebooting + duplicateNames + duplicateAddresses + lostVolumes(reboots)
+        let unstable = outages.keys.sorted().compactMap { instability(of: $0, at: now) }
+        return ofEach + unstable + rebooting + duplicateNames + duplicateAddresses
+            + lostVolumes(reboots)
     }
 
     private func problem(
@@ -34,10 +36,13 @@ extension ClusterView {
     }
 
     /// A machine that was drained first is expected to go, but is not forgotten.
-    private func offline(_ name: String) -> Finding {
+    private func offline(_ name: String, at now: Instant) -> Finding {
         let isDrained = marks[name]?.draining == true
         var cause = isDrained ? "is offline, and has been told to drain" : "is offline"
         if rebootLocks[name]?.granted ?? 0 != 0 { cause = "has not come back from its reboot" }
+        if let earlier = outages[name]?.earlier(at: now), earlier > 0 {
+            cause += ", after \(counted(earlier, "outage")) in the \(outageWindow) before"
+        }
         if nodes[name] != nil {
             cause += ": martlet-discovery reports, but martlet-scheduler does not. "
             cause += "Unless the machine has just booted, start that daemon, or units may run twice"
@@ -48,6 +53,26 @@ extension ClusterView {
         // A machine that joins publishes its provisioning before its scheduler starts.
         let isJoining = updateRecords[name] == nil && provisioning[name] != nil
         return Finding(problem, after: isJoining ? Limits.reaction : .seconds(0))
+    }
+
+    private var outageWindow: String { "\(Limits.outageWindow.wholeSeconds / 60) minutes" }
+
+    /// It lasts through the outages and between them. Units with data cannot leave by themselves.
+    private func instability(of name: String, at now: Instant) -> Finding? {
+        let count = outages[name]?.recent(at: now).count ?? 0
+        guard count >= Limits.unstableOutages else { return nil }
+        var cause = "keeps dropping out: it went offline \(count) times in \(outageWindow)"
+        var command = "martlet events --machine \(name.shellWord)"
+        let standby = volumeTransfers.copies.first {
+            $0.role == .standby && $0.source == name && machines[$0.machine] != nil
+        }
+        if let standby {
+            let volume = standby.contents.name
+            cause += "; move volume '\(volume)' to its standby copy on '\(standby.machine)'"
+            command = "martlet volume move \(volume.shellWord) \(standby.machine.shellWord)"
+        }
+        return Finding(
+            problem("outages/\(name)", .machineUnstable, .warning, on: name, cause, run: command))
     }
 
     private func daemons(of name: String, _ record: MachineRecord) -> [Finding] {

@@ -16,6 +16,7 @@ package struct Problem: Equatable, Sendable {
         case storeInconsistent = "store-inconsistent"
         case storeAlarm = "store-alarm"
         case machineOffline = "machine-offline"
+        case machineUnstable = "machine-unstable"
         case memberUnreachable = "member-unreachable"
         case memberCutOff = "member-cut-off"
         case memberStuck = "member-stuck"

@@ -24,7 +24,11 @@ package struct ProblemTracker: Equatable, Sendable {
     private var term: Int64?
     var cluster: UInt64 = 0
     var records: [String: ProblemRecord] = [:]
-    var webhook = Webhook()
+    var webhook = Webhook(.problems)
+    var heartbeatURL = Webhook(.heartbeat)
+    var heartbeat = Heartbeat()
+    private(set) var changes = CauseChanges()
+    private var outages = OutageLog()
     private var sightings: [String: Sighting] = [:]
     /// Since when each open problem has had no finding.
     private var absences: [String: Instant] = [:]
@@ -50,12 +54,15 @@ package struct ProblemTracker: Equatable, Sendable {
             view.problemRecords[id] == nil && !(isJudging && now.since(since) >= Limits.storeWait)
         }
         var view = view
-        view.problemRecords = records
+        (view.problemRecords, view.outages) = (records, outages.records)
         var findings = isJudging ? view.findings(at: now) : []
         if let outage, records[StoreReport.outageID] != nil || reportsOutage(view) {
             findings = [outage]
         }
-        track(findings, in: view, at: now)
+        track(findings, at: now)
+        if isJudging { outages.observe(lost: lostMachines(findings), in: view, at: now) }
+        let hasError = findings.contains { view.problem(for: $0, at: now)?.severity == .error }
+        heartbeat.observe(hasError: isJudging ? hasError : nil, at: now)
         let found = Set(findings.map(\.problem.id))
         for id in records.keys
         where !found.contains(id) && (isJudging || id == StoreReport.outageID) {
@@ -71,8 +78,22 @@ package struct ProblemTracker: Equatable, Sendable {
         let outage = records[StoreReport.outageID]
         records = isLeading ? view.problemRecords : [:]
         records[StoreReport.outageID] = outage
-        (sightings, absences, unwritten, unstored) = ([:], [:], [], [:])
-        webhook.setStatus(isLeading ? view.webhookStatus ?? WebhookStatus() : nil)
+        (sightings, unwritten, unstored) = ([:], [], [:])
+        absences = records.compactMapValues {
+            $0.absentSince == 0 || $0.ended != 0 ? nil : Instant(nanoseconds: $0.absentSince)
+        }
+        outages = OutageLog(isLeading ? view.outages : [:])
+        for kind in WebhookKind.allCases {
+            self[kind].setStatus(isLeading ? view.webhookStatuses[kind] ?? WebhookStatus() : nil)
+        }
+    }
+
+    /// A machine that was drained, is joining or reboots as planned is not lost.
+    private func lostMachines(_ findings: [Finding]) -> Set<String> {
+        let offline = findings.lazy.map(\.problem).filter { $0.kind == .machineOffline }
+        return Set(
+            offline.filter { $0.severity == .error && sightings[$0.id]?.due != nil }
+                .map(\.subject.name))
     }
 
     private func reportsOutage(_ view: ClusterView) -> Bool {
@@ -82,9 +103,10 @@ package struct ProblemTracker: Equatable, Sendable {
         return view.machines.machine(ofMember: first.name, at: first.peerAddress) == machine
     }
 
-    private mutating func track(_ findings: [Finding], in view: ClusterView, at now: Instant) {
+    private mutating func track(_ findings: [Finding], at now: Instant) {
         let previous = exchange(&sightings, with: [:])
-        for finding in findings where finding.problem.id != ClusterView.webhookID {
+        var present: [String] = []
+        for finding in findings where finding.problem.id != WebhookKind.problems.rawValue {
             let id = finding.problem.id
             var sighting = previous[id] ?? Sighting(delay: finding.delay, first: now)
             if sighting.delay != finding.delay {
@@ -101,21 +123,31 @@ package struct ProblemTracker: Equatable, Sendable {
             var problem = finding.problem
             problem.since = min(finding.since ?? now, sighting.first)
             set(problem, at: now)
+            present.append(id)
         }
+        changes.observe(present.map { ($0, records[$0]!) }, at: now)
     }
 
-    /// A problem that becomes an error is announced again, once. A new cause alone is not worth a write.
+    /// A problem that becomes an error is announced again, once. A new cause is written when it is
+    /// announced.
     private mutating func set(_ problem: Problem, at now: Instant) {
         var record = problem.record
         let old = records[problem.id]
         if let old {
-            record.since = old.since
+            if old.absentSince == 0 { record.since = old.since }
+            record.announcedCauses = old.announcedCauses
+            // An earlier release has announced it, and kept no causes.
+            if old.announcedTo != 0, old.announcedCauses.isEmpty {
+                record.noteAnnouncement(of: old)
+            }
             record.announcedTo = record.isError && !old.isError ? 0 : old.announcedTo
             record.isError = record.isError || old.isError && old.announcedTo != 0
         }
         if old == nil, problem.id != StoreReport.outageID { unstored[problem.id] = now }
         if old?.ended != 0 { countBeginning(of: problem.id, at: now) }
-        if old?.ended != 0 || old?.kind != record.kind || old?.isError != record.isError {
+        if old?.ended != 0 || old?.absentSince != 0 || old?.kind != record.kind
+            || old?.isError != record.isError
+        {
             unwritten.insert(problem.id)
         }
         records[problem.id] = record
@@ -131,7 +163,10 @@ package struct ProblemTracker: Equatable, Sendable {
         let since = absences[id] ?? now
         absences[id] = since
         let isFlapping = beginnings[id]?.count ?? 0 > Limits.flaps
-        guard now.since(since) >= (isFlapping ? Limits.flappingEndDelay : Limits.endDelay) else {
+        guard now.since(since) >= Limits.endDelay else { return }
+        if isFlapping, now.since(since) < Limits.flappingEndDelay {
+            if records[id]?.absentSince != since.nanoseconds { unwritten.insert(id) }
+            records[id]?.absentSince = since.nanoseconds
             return
         }
         records[id]?.ended = max(1, since.nanoseconds)
@@ -156,19 +191,19 @@ package struct ProblemTracker: Equatable, Sendable {
         guard term != nil else { return [] }
         let ids = unwritten.sorted().prefix(Limits.batch)
         unwritten.subtract(ids)
-        let changes = ids.map { (SystemKeys.problems + Array($0.utf8), records[$0]?.encoded) }
-        return (changes + webhook.takeWrites()).map { key, value in
-            Operation(
-                operation: value.map { .put(PutRequest(key: key, value: $0)) }
-                    ?? .deleteRange(DeleteRangeRequest(key: key)))
+        let problems = ids.map {
+            Operation.write(SystemKeys.problems + Array($0.utf8), records[$0]?.encoded)
         }
+        return problems + outages.takeWrites() + webhook.takeWrites() + heartbeatURL.takeWrites()
     }
 
     package mutating func writeFailed(_ operations: [Operation]) {
         for operation in operations {
             switch ClusterRecord(key: operation.key, value: nil) {
             case .problem(let id, _)?: unwritten.insert(id)
-            default: webhook.writeFailed()
+            case .outages(let machine, _)?: outages.writeFailed(of: machine)
+            case .webhookStatus(let kind, _)?: self[kind].writeFailed()
+            default: preconditionFailure("the operations come from takeWrites")
             }
         }
     }

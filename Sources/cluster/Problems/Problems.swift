@@ -3,7 +3,8 @@
 /// - `ClusterView.problems(at:)` is that function. The files named `…Rules` hold its parts.
 /// - `UnitConditions` and `Application` say how each unit and each application is doing.
 /// - `MachineMonitor` decides what a machine publishes about itself.
-/// - `ProblemTracker` decides when a problem has begun and ended, and what the webhook is sent.
+/// - `ProblemTracker` decides when a problem has begun and ended, and what the webhook is sent. Its
+///   parts are `CauseChanges`, `OutageLog` and `Heartbeat`.
 /// - `HealthMetrics` writes all of it for Prometheus.
 ///
 /// A rule yields a `Finding`, which becomes a problem once it has lasted for its delay. If no record
@@ -42,11 +43,12 @@ extension ClusterView {
     func findings(at now: Instant) -> [Finding] {
         if let outage = store?.outage { return [outage] }
         let reboots = PlannedReboots(self, at: now)
+        let webhooks = WebhookKind.allCases.compactMap { $0.finding(in: self) }
         var units = UnitRules(self, reboots, at: now)
         let all =
-            storeFindings(reboots, at: now) + machineFindings(reboots)
+            storeFindings(reboots, at: now) + machineFindings(reboots, at: now)
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
-            + jobFindings(at: now)
+            + jobFindings(at: now) + webhooks
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
         return all.map { namingRelease(in: $0, at: now) } + releaseFindings(at: now)
@@ -64,7 +66,8 @@ extension ClusterView {
         }
         var problem = finding.problem
         problem.since =
-            record.map { Instant(nanoseconds: $0.since) } ?? min(finding.since ?? now, now)
+            record.flatMap { $0.absentSince == 0 ? Instant(nanoseconds: $0.since) : nil }
+            ?? min(finding.since ?? now, now)
         return problem
     }
 }

@@ -2,10 +2,10 @@ internal import ClusterModel
 internal import Wire
 
 extension ClusterView {
-    /// Of rolling updates, rollouts and the webhook.
+    /// Of rolling updates and rollouts.
     var updateFindings: [Finding] {
         rollingUpdates.compactMap(stoppedUpdate)
-            + (RolloutKind.allCases.map(rolloutFinding) + [webhookFinding]).compactMap { $0 }
+            + RolloutKind.allCases.compactMap(rolloutFinding)
     }
 
     private func stoppedUpdate(of unit: String, _ record: RolloutRecord) -> Finding? {
@@ -34,15 +34,5 @@ extension ClusterView {
                     ? "has halted. The reason at that time: \(rollout.halt)"
                     : "is rolling back: \(rollout.cause)",
                 run: "\(kind.command) rollout"))
-    }
-
-    static let webhookID = "webhook"
-
-    private var webhookFinding: Finding? {
-        guard let status = webhookStatus, !status.failure.isEmpty else { return nil }
-        let problem = Problem(
-            ClusterView.webhookID, .webhookFailing, .warning, .init(.cluster, "webhook"),
-            "cannot be notified: \(status.failure)", run: "martlet webhook show")
-        return Finding(problem, since: status.since)
     }
 }

@@ -1,17 +1,20 @@
 package import Base
-internal import ClusterModel
+package import ClusterModel
 internal import Wire
 
-/// One request to the webhook; docs/monitoring.md describes its body.
+/// One request to the webhook or the heartbeat; docs/monitoring.md describes its body.
 package struct WebhookRequest: Equatable, Sendable {
+    package let kind: WebhookKind
     package let url: String
-    package let body: String
+    /// A heartbeat has none.
+    package let body: String?
     /// The records as they were announced.
     fileprivate let records: [String: ProblemRecord]
 }
 
-/// The URL that problems are posted to, and the state of the requests to it.
+/// A URL that the cluster calls, and the state of the requests to it.
 package struct Webhook: Equatable, Sendable {
+    private let kind: WebhookKind
     private(set) var url: String?
     /// Nil unless this scheduler leads.
     private var status: WebhookStatus?
@@ -19,6 +22,8 @@ package struct Webhook: Equatable, Sendable {
     fileprivate var isRequesting = false
     private var pause = Limits.firstRetry
     fileprivate var retry = Instant.zero
+
+    init(_ kind: WebhookKind) { self.kind = kind }
 
     /// Identifies a URL in records that more people may read than the URL itself.
     package static func hash(of url: String) -> UInt64 { max(1, Hash64.of(Array(url.utf8))) }
@@ -74,37 +79,57 @@ package struct Webhook: Equatable, Sendable {
         (status, isStatusUnwritten) = (new, true)
     }
 
-    /// A nil value deletes the key.
-    mutating func takeWrites() -> [([UInt8], [UInt8]?)] {
+    mutating func takeWrites() -> [Operation] {
         guard exchange(&isStatusUnwritten, with: false), let status else { return [] }
-        return [(SystemKeys.webhookStatus, status.urlHash == 0 ? nil : status.encoded)]
+        return [.write(kind.statusKey, status.urlHash == 0 ? nil : status.encoded)]
     }
 
     mutating func writeFailed() { isStatusUnwritten = true }
 }
 
 extension ProblemTracker {
-    package mutating func setURL(_ url: String?) { webhook.setURL(url) }
+    subscript(kind: WebhookKind) -> Webhook {
+        get { kind == .problems ? webhook : heartbeatURL }
+        set { if kind == .problems { webhook = newValue } else { heartbeatURL = newValue } }
+    }
+
+    package mutating func setURL(_ url: String?, of kind: WebhookKind = .problems) {
+        self[kind].setURL(url)
+    }
 
     /// The next request, which `finish` must follow; nil if none is due.
     package mutating func takeRequest(at now: Instant) -> WebhookRequest? {
+        guard let request = announcement(at: now) ?? takeHeartbeat(at: now) else { return nil }
+        self[request.kind].isRequesting = true
+        return request
+    }
+
+    private mutating func takeHeartbeat(at now: Instant) -> WebhookRequest? {
+        guard let url = heartbeatURL.url, heartbeatURL.mayRequest(at: now),
+            heartbeat.takeCall(isUnproven: heartbeatURL.isUnproven, at: now)
+        else { return nil }
+        return WebhookRequest(kind: .heartbeat, url: url, body: nil, records: [:])
+    }
+
+    private func announcement(at now: Instant) -> WebhookRequest? {
         guard let url = webhook.url, webhook.mayRequest(at: now) else { return nil }
         let hash = webhook.hash
         let news = records.filter {
-            unstored[$0] == nil && ($1.ended != 0 || $1.announcedTo != hash)
+            unstored[$0] == nil
+                && ($1.ended != 0 || $1.announcedTo != hash || changes.isNews($0, $1, at: now))
         }
         .compactMap { Problem($0, $1) }.sorted().prefix(Limits.batch)
         guard !news.isEmpty || webhook.isUnproven else { return nil }
         // One that began and ended while the webhook was down is announced in both states.
         let notices = news.flatMap { problem in
             let record = records[problem.id]!
-            return (record.announcedTo == hash ? [] : [Notice(problem: problem)])
-                + (record.ended == 0
-                    ? [] : [Notice(problem: problem, ended: Instant(nanoseconds: record.ended))])
+            let firing = Notice(problem: problem)
+            guard record.ended != 0 else { return [firing] }
+            let resolved = Notice(problem: problem, ended: Instant(nanoseconds: record.ended))
+            return record.announcedTo == hash ? [resolved] : [firing, resolved]
         }
-        webhook.isRequesting = true
         return WebhookRequest(
-            url: url, body: Notice.body(notices, cluster: cluster),
+            kind: .problems, url: url, body: Notice.body(notices, cluster: cluster),
             records: Dictionary(uniqueKeysWithValues: news.map { ($0.id, records[$0.id]!) }))
     }
 
@@ -114,10 +139,10 @@ extension ProblemTracker {
     package mutating func finish(_ request: WebhookRequest, failure: String?, at now: Instant)
         -> Bool
     {
-        webhook.isRequesting = false
-        guard request.url == webhook.url else { return false }
-        let wasWorking = webhook.retry == .zero
-        webhook.finish(failure: failure, at: now)
+        self[request.kind].isRequesting = false
+        guard request.url == self[request.kind].url else { return false }
+        let wasWorking = self[request.kind].retry == .zero
+        self[request.kind].finish(failure: failure, at: now)
         if failure == nil { markAnnounced(request) }
         return wasWorking && failure != nil
     }
@@ -127,6 +152,7 @@ extension ProblemTracker {
             guard var record = records[id] else { continue }
             let isCurrent = sent.ended == 0 && (sent.isError || !record.isError)
             record.announcedTo = isCurrent ? webhook.hash : 0
+            record.noteAnnouncement(of: sent)
             records[id] = sent.ended != 0 && record.ended != 0 ? nil : record
             unwritten.insert(id)
         }

@@ -26,9 +26,9 @@ package struct TimelineBacklog: Sendable {
     }
 
     /// The entries to write now. Unless it is empty, `finishBatch` must follow.
-    package mutating func beginBatch(isLeading: Bool, at now: Instant) -> [TimelineRecorder.Entry] {
+    package mutating func beginBatch(at now: Instant) -> [TimelineRecorder.Entry] {
         waiting.removeAll { now.since($0.since) > TimelineBacklog.retention }
-        guard isLeading, hasWork else { return [] }
+        guard hasWork else { return [] }
         writing = Array(waiting.prefix(TimelineBacklog.batch))
         waiting.removeFirst(writing.count)
         return writing.map(\.entry)

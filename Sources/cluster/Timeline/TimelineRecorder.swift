@@ -78,7 +78,7 @@ package struct TimelineRecorder: Sendable {
         case .volumeTransfer(let key, let value): operation(key, value)
         case .pushedImages, .imagePin, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
-            .webhookStatus, .backups, .caRotation, .networkStatus, .networkPlan:
+            .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
             nil
         }
     }

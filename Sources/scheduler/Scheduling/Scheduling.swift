@@ -54,7 +54,7 @@ package struct LogLine: Equatable, Sendable {
     package var text: String
 
     /// The text may contain names and errors from other machines.
-    init(_ level: Level, _ text: String) {
+    package init(_ level: Level, _ text: String) {
         self.level = level
         self.text = TerminalText.escape(text)
     }

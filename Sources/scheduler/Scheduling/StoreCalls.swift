@@ -30,6 +30,8 @@ package enum StoreRequest: Equatable, Sendable {
     case scan(prefix: [UInt8])
     /// Like `get`, but waits for a worker's permission to arrive.
     case getOncePermitted([UInt8])
+    /// Answered by `range`.
+    case range(RangeRequest)
     /// Answered by `committed`.
     case transact(TxnRequest)
     /// Answered by `granted`. With the ID 0 the store chooses one.
@@ -53,6 +55,7 @@ package enum StoreTimeout: Equatable, Sendable {
 
 package enum StoreReply: Equatable, Sendable {
     case pairs([KeyValue])
+    case range(RangeResponse)
     case committed(Bool)
     case granted(lease: Int64, ttl: Int64)
     case elected(key: [UInt8], token: Int64)
@@ -66,6 +69,7 @@ package enum StoreReply: Equatable, Sendable {
 package enum WatchUpdate: Equatable, Sendable {
     /// All keys. It comes first, and again whenever changes were missed.
     case snapshot([KeyValue])
+    /// It is empty when an interrupted watch has resumed.
     case changes([Wire.Event])
     /// The watch cannot reach the store, and keeps trying.
     case interrupted(String)
@@ -73,7 +77,7 @@ package enum WatchUpdate: Equatable, Sendable {
 
 extension KeyValue {
     /// The rest of the key.
-    func name(after prefix: [UInt8]) -> String {
+    package func name(after prefix: [UInt8]) -> String {
         String(decoding: key.dropFirst(prefix.count), as: UTF8.self)
     }
 }

@@ -10,12 +10,13 @@ import VolumeFiles
 /// `SchedulerService` starts these parts:
 /// - Agent/: `AgentShell` runs the units that are assigned to this machine.
 /// - Leader/: `DispatcherShell` campaigns and, while it leads, writes the assignments.
+///   `LeaderLoopShell` runs the other controllers.
 /// - Exec/: `MachineServer` serves logs, exec sessions, tunnels and the machine's status.
 /// - Volumes/: `VolumeShell` runs the tasks that copy volumes, as `VolumeHelper`.
 /// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
-/// The two shells perform the effects of the cores in `Scheduling`. The same binary also runs as the
-/// supervisor and the helper of an exec session; see `ExecSupervisor`.
+/// The shells perform the effects of the cores in `Scheduling` and `Leading`. The same binary also runs
+/// as the supervisor and the helper of an exec session; see `ExecSupervisor`.
 ///
 /// Invariants:
 /// - Units are children of systemd. They keep running when this process exits or the store is

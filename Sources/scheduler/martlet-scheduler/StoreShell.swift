@@ -49,7 +49,7 @@ final class StoreShell<Call: Hashable & Sendable> {
             case .whole(let pairs, _): send(.update(prefix: prefix, .snapshot(pairs)))
             case .changed(let events, _): send(.update(prefix: prefix, .changes(events)))
             case .stale(let reason): send(.update(prefix: prefix, .interrupted(reason)))
-            case .fresh: break
+            case .fresh: send(.update(prefix: prefix, .changes([])))
             }
         }
         replicas.append(replica)
@@ -93,6 +93,8 @@ final class StoreShell<Call: Hashable & Sendable> {
             return client.scan(
                 range, policy, onPart: { pairs += $0.kvs }, then: reply { _ in .pairs(pairs) }
             ).cancel
+        case .range(let request):
+            return client.range(request, policy, then: reply { .range($0) }).cancel
         case .transact(let request):
             return client.transact(request, policy, then: reply { .committed($0.succeeded) }).cancel
         case .delete(let key):

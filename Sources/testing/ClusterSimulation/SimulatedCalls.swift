@@ -87,6 +87,7 @@ extension SimulatedStore {
         switch request {
         case .get(let key), .getOncePermitted(let key): return .pairs(get(key))
         case .scan(let prefix): return .pairs(range(prefix))
+        case .range(let request): return .range(respond(to: request))
         case .transact(let request): return .committed(transact(request))
         case .delete(let key): _ = commit([.delete(key)])
         case .grant(let ttl, let id):
@@ -103,5 +104,14 @@ extension SimulatedStore {
         case .unlock(let name, let lease): leave(name, lease)
         }
         return .done
+    }
+
+    /// The scheduler asks only for one key or for a prefix.
+    private func respond(to request: RangeRequest) -> RangeResponse {
+        let pairs = request.rangeEnd.isEmpty ? get(request.key) : range(request.key)
+        let limit = request.countOnly ? 0 : request.limit == 0 ? pairs.count : Int(request.limit)
+        return RangeResponse(
+            header: ResponseHeader(revision: revision), kvs: Array(pairs.prefix(limit)),
+            count: Int64(pairs.count))
     }
 }

@@ -2,6 +2,7 @@ import Base
 import Client
 import ClusterModel
 import EventLoop
+import Leading
 import UnitFiles
 import UserOperations
 import Wire
@@ -12,20 +13,19 @@ enum LogTail {
     private static let interval = Instant.Span.milliseconds(50)
     private static let (lines, lineLength) = (20, 300)
 
-    /// Yields what has arrived in time, which may be nothing. `since` is in nanoseconds from 1970.
+    /// Yields what has arrived in time, which may be nothing.
     static func read(
-        _ unit: String, on machine: String, since: UInt64 = 0, _ client: Client,
-        in cluster: ClusterView,
+        _ query: LogQuery, _ client: Client, in cluster: ClusterView,
         then: @escaping ([String]) -> Void
     ) {
-        guard let unit = UnitName(exactly: unit) else { return then([]) }
+        guard let unit = UnitName(exactly: query.unit) else { return then([]) }
         var text: [UInt8] = []
         let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
         // With a start time, an older journalctl prints the first lines instead of the last.
         var ticket = CallTicket(lines: 1_000)
-        ticket.sinceUs = since / 1_000
+        ticket.sinceUs = query.since / 1_000
         let reader = JournalReader(caller, unit, ticket) { text += $0 }
-        reader.connect(at: cluster, on: machine)
+        reader.connect(at: cluster, on: query.machine)
         let deadline = client.loop.now + timeout
         let poll = Timer(on: client.loop) { [loop = client.loop] timer in
             guard reader.isDone || loop.now >= deadline else { return }

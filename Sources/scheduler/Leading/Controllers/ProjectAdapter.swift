@@ -1,0 +1,53 @@
+internal import Base
+internal import ClusterModel
+internal import Projects
+internal import Scheduling
+internal import Wire
+
+/// Runs `ProjectController`, and reads the log of a failed unit before a rollback replaces it.
+struct ProjectAdapter: LeaderController {
+    let subject = "the state of a project"
+    let spacing = Limits.projects
+    private var controller = ProjectController()
+    /// The steps that begin a rollback. They stand even if the unit recovers while its log is read.
+    private var rollbacks: [ProjectController.Step] = []
+    /// When each deployment began, by its ID. The time in its record is from the client's clock.
+    private var starts: [UInt64: UInt64] = [:]
+
+    func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
+        key.starts(with: SystemKeys.projects)
+    }
+
+    /// Time in which nothing could be seen or started must not count against a service.
+    mutating func interrupt() { (controller, rollbacks) = (ProjectController(), []) }
+
+    mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
+        let (view, time) = (pass.view, pass.time)
+        if view.projects.values.contains(where: \.isActive) { pass.review = spacing }
+        starts = view.projects.values.reduce(into: [:]) { [starts] in
+            $0[$1.id] = starts[$1.id] ?? min($1.since, time.wall)
+        }
+        let held = rollbacks.filter { view.projectRevisions[$0.project] == $0.revision }
+        let new = controller.step(view, at: time.now, time: pass.wall).filter { step in
+            !held.contains { $0.project == step.project }
+        }
+        rollbacks = held + new.filter(\.needsLog)
+        return (held + new).compactMap { write($0, &pass) }
+    }
+
+    /// Nil while the step waits for its log.
+    private func write(_ step: ProjectController.Step, _ pass: inout Pass) -> Write? {
+        guard let record = step.record else { return Write(transaction: step.transaction) }
+        var step = step
+        if step.needsLog {
+            let query = LogQuery(
+                unit: record.failedUnit, machine: record.failedMachine,
+                since: starts[record.id] ?? 0)
+            guard case .lines(let lines)? = pass.queries.ask(.log(query)) else { return nil }
+            step.record?.log = lines
+        }
+        let isNews = record.phase != pass.view.projects[step.project]?.phase
+        let line = LogLine(.notice, "project '\(step.project)': \(record.summary)")
+        return Write(transaction: step.transaction, lines: isNews ? [line] : [])
+    }
+}
