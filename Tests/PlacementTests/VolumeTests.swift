@@ -344,6 +344,8 @@ extension ControllerHarness {
         cluster.bindings = [VolumeBinding(try UnitName("db"), data, on: "m3")]
         try cluster.changeLeader()
         try cluster.turn()
+        #expect(cluster.places("db") == [], "it stops on the wrong copy first")
+        try cluster.turn()
         #expect(cluster.places("db") == ["m3"])
     }
 }

@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import Readiness
 import Testing
 import UnitFiles
 import Wire
@@ -82,7 +83,7 @@ import Wire
         report.active = "active"
         view.place("a.service", report)
         #expect(start.progress(in: view) == .reached("a.service started on m1"))
-        #expect(start.settleTime == .seconds(0))
+        #expect(start.terms.steady == .seconds(0))
     }
 
     @Test mutating func aCrashLoopOfTheOldFileDoesNotFailAStart() throws {

@@ -91,7 +91,7 @@ private let job = "[X-Martlet]\nJob=yes"
         timer.observe(
             ServiceStatus(state: .failing, detail: "exit 1", unit: "a", machine: "m1"), at: .zero)
         timer.observe(ServiceStatus(state: .failed, detail: "the update has stopped"), at: .zero)
-        #expect(timer.failure(grace: .seconds(9), at: .zero) == "exit 1")
+        #expect(timer.failure(under: timer.terms, at: .zero) == "exit 1")
         #expect(timer.suspect?.machine == "m1")
     }
 

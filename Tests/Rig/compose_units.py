@@ -92,12 +92,30 @@ def test_what_shares_data_shares_a_machine():
         "reader": {"command": WAIT, "volumes": ["./app.db:/app.db:ro", "/var/srv/a:/host:ro"]},
     }
     services["fill"]["volumes"] = ["data:/data", "./app.db:/app.db", "/var/srv/a:/host"]
+    services["fail"] = {"command": "sh -c 'echo run >>/data/runs; exit 3'", "restart": "no", "volumes": ["data:/data"]}
     start("data", services, volumes={"data": None})
     assert [inside(f"data:web@{number}", "grep", "once", "/data/note") for number in (1, 2)] == ["once\n"] * 2
     assert inside("data:reader", "grep", "host", "/host/note") == "host\n"
     assert inside("data:reader", "cat", "/app.db") == "kept\n"
-    state = "systemctl show -P SubState data:fill"
-    until("the one-off service stays done", lambda: sh(machine("data:fill"), state) == "exited")
+
+    def ended():
+        return {row["name"]: row["exit_code"] for row in query("ps") or [] if row["state"] == "exited"}
+
+    until("the exits are recorded", lambda: ended() == {"data:fill.service": 0, "data:fail.service": 3})
+    assert inside("data:web@1", "cat", "/data/runs") == "run\n"
+
+
+def test_a_container_that_has_exited_is_not_healthy_while_systemd_has_not_seen_it():
+    # A stopped monitor tells systemd nothing, like one that waits for podman on a busy machine.
+    stall = {"Service": {"ExecStartPost": "/usr/bin/systemctl kill --kill-whom=main --signal=STOP %n"}}
+    start("late", {"db": {"command": "sh -c 'sleep 1.5; exit 1'", "restart": "always", "x-martlet": stall}})
+
+    def is_a_problem():
+        assert not any(row["healthy"] for row in query("ps") or [] if row["name"] == "late:db@.service")
+        return "'late:db@1.service' has not become healthy" in martlet("health", code=None).stdout
+
+    until("it is listed as a problem", is_a_problem)
+    sh(machine("late:db@1"), "systemctl kill --kill-whom=main --signal=CONT late:db@1")
 
 
 @slow

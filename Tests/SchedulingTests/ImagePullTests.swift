@@ -1,3 +1,4 @@
+import Placement
 import Scheduling
 import Testing
 import Wire
@@ -62,6 +63,7 @@ import Wire
         assign("web@" + Self.digests[0])
         pulled(nil)
         harness.run(Self.unit)
+        harness.send(.health(Self.unit, .unchecked))
         let before = harness.report(Self.unit)
         assign("web@" + Self.digests[1])
         if event == "requested" {

@@ -111,7 +111,7 @@ extension Placement {
                 consider(job, kind, Int(hosts[Int(generator.below(UInt64(hosts.count)))]), &choice)
             }
         }
-        if choice.host == nil {
+        if choice.host == nil || choice.score > Limits.sharedVolume / 2 {
             for host in hosts { consider(job, kind, Int(host), &choice) }
         }
         return choice.host

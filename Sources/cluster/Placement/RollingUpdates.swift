@@ -57,7 +57,8 @@ extension Controller {
         var previous = PreviousFiles()
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
-        for member in members(of: name, unitSpec.count) {
+        for member in members(of: name, unitSpec.count)
+        where !placement.completions.covers(member, desired.edition.version) {
             noteStrays(member, desired.edition, old, isGlobal: unitSpec.isGlobal)
             for assignment in assignments(of: member, isGlobal: unitSpec.isGlobal, old) {
                 let label = unitSpec.isGlobal ? assignment.machine : member.description

@@ -143,7 +143,11 @@ extension Placement {
         guard extras[job]?.keepsData == true else { return 0 }
         let isTaken = volumes(of: job, as: jobs[job].kind!).contains { volume in
             let copy = volumeTable.copy(of: volume, on: machines.hosts[host].name)
-            return copy.map { !$0.current.isEmpty || $0.modified != nil } ?? false
+            // A unit that has stopped first could otherwise return to the host path that it gave up.
+            return copy.map {
+                !$0.current.isEmpty || $0.modified != nil
+                    || volume.kind == .sticky && !$0.abandoned.isEmpty
+            } ?? false
         }
         return isTaken ? Limits.sharedVolume : 0
     }

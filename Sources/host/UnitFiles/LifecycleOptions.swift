@@ -34,9 +34,7 @@ package struct LifecycleOptions: Equatable, Sendable {
 
     private mutating func set(_ setting: UnitFile.Setting) throws(UnitFault) {
         switch setting.key {
-        case "Overlap":
-            let flag = try? Policy.flag(setting.value)
-            overlap = try LifecycleOptions.choice(flag.map { $0 ? "yes" : "no" } ?? setting.value)
+        case "Overlap": overlap = try LifecycleOptions.choice(setting.value)
         case "Ends": ending = try LifecycleOptions.choice(setting.value)
         default: throw UnitSpec.unknownOption(setting, among: SchedulingOption.lifecycleNames)
         }

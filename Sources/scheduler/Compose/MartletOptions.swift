@@ -100,7 +100,9 @@ struct MartletOptions {
             else {
                 throw item.invalid(expected: "one line, without a final backslash")
             }
-            if section == "X-Martlet" { value = try MartletOptions.translated(key, value, item) }
+            if ["X-Martlet", LifecycleOptions.section].contains(section) {
+                value = try MartletOptions.translated(key, value, item)
+            }
             options.append(Option(section: section, key: key, value: value, place: item.place))
         }
     }
