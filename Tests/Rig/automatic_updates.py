@@ -220,6 +220,7 @@ def test_a_release_from_the_server_waits_for_its_window_and_is_remembered_if_it_
     assert "absent.service is inactive" in str(why["reasons"]) and len(why["failure_log"]) > 10, why
     # absent.service is missing in this slot too.
     until("it keeps the lock", lambda: (query("status") or {}).get("reboot_locks") == ["n1"])
+    until("the rollout has halted", lambda: "the fault is the machine's" in martlet("status", code=None).stdout)
 
 
 @slow
@@ -227,7 +228,6 @@ def test_the_server_halts_and_the_machine_does_not_retry():
     follow_server("")
     until("it has halted", lambda: "halted: 1 of 1 machine failed" in martlet("update-server", "status").stdout)
     until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
-    until("the rollout has halted", lambda: "the fault is the machine's" in martlet("status", code=None).stdout)
     martlet("update", "abort")
     assert "has halted" in martlet("update", "check", *N1).stdout
     martlet("update-server", "resume", "stable")
