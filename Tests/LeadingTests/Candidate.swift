@@ -17,14 +17,15 @@ struct Candidate {
     /// The effects that are neither for the store nor for the log.
     var others: [LeaderLoop.Effect] = []
 
-    init(_ controllers: ControllerKind..., hasQuorum: Bool = true) {
-        loop = LeaderLoop(machine: "m1", controllers: controllers) { [1] }
+    init(_ controllers: ControllerKind..., hasQuorum: Bool = true, savedWebhook: String? = nil) {
+        loop = LeaderLoop(machine: "m1", controllers: controllers, savedWebhook: savedWebhook) {
+            [1]
+        }
         send(.start)
         let status = StatusResponse(
             header: ResponseHeader(clusterID: 7, memberID: 1), name: "first",
             role: hasQuorum ? .leader : .follower, leaderID: hasQuorum ? 1 : 0)
-        var member = StoreReport.Member(id: 1, name: "first", response: .status(status, at: ""))
-        member.peerAddress = "10.0.0.1:2380"
+        let member = StoreReport.Member(id: 1, name: "first", response: .status(status, at: ""))
         send(.surveyed(StoreReport([member])))
         for prefix in watches {
             update(prefix, hasQuorum ? .snapshot([]) : .interrupted("no leader"))

@@ -46,16 +46,17 @@ import Wire
         #expect(Set(numbers) == (fails ? [] : [41, Candidate.election.number]))
     }
 
-    @Test func aMemberThatStartsWithoutAQuorumCallsTheWebhook() throws {
-        var candidate = Candidate(.notifications, hasQuorum: false)
-        candidate.pass()
-        for _ in 1...2 { candidate.reply(.failed(nil, "the store is starting")) }
-        candidate.pass(.seconds(5))
-        while case .range(let range)? = candidate.calls.first?.request, candidate.others.isEmpty {
-            try #require(range.serializable)
-            let pairs = [webhook, machine].filter { $0.key.starts(with: range.key) }
-            candidate.reply(.range(RangeResponse(kvs: pairs)), thenPass: .seconds(1))
+    @Test func everyCandidateSavesTheWebhookUntilItIsRemoved() {
+        var candidate = Candidate(.notifications)
+        for pairs in [[webhook], [webhook], []] {
+            candidate.update(webhook.key, .snapshot(pairs))
+            candidate.pass()
         }
+        #expect(candidate.others == [.saveWebhook("http://a.test/"), .saveWebhook(nil)])
+    }
+
+    @Test func aMemberThatStartsWithoutAQuorumCallsTheWebhook() {
+        var candidate = Candidate(.notifications, hasQuorum: false, savedWebhook: "http://a.test/")
         candidate.pass(.seconds(30))
         let bodies = candidate.others.map {
             if case .request(_, "http://a.test/", let body?) = $0 { body } else { "" }
@@ -64,7 +65,7 @@ import Wire
     }
 
     @Test func aRequestOutlastsAnInterruptionAndDoesNotHoldUpTheHeartbeat() {
-        var candidate = Candidate(.notifications)
+        var candidate = Candidate(.notifications, savedWebhook: "http://a.test/")
         candidate.put(webhook.key, webhook.value)
         candidate.lead()
         candidate.update(SystemKeys.units, .interrupted("no leader"))

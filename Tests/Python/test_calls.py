@@ -41,7 +41,7 @@ class Cluster:
                    "--metrics-address", "none")
         self.martlet("status", "--wait")
         self.start("martlet-scheduler", "--store", f"unix:{self.socket}", "--machine", "m1", "--no-units",
-                   "--listen", self.port)
+                   "--listen", self.port, "--data", os.path.join(folder, "scheduler"))
         until("the scheduler listens", lambda: self.ask(wire.MACHINE_STATUS, machine.MachineStatusRequest()),
               retry_on=(OSError,))
 

@@ -101,7 +101,7 @@ class House:
                    "--metrics-address", "none")
         self.martlet("status", "--wait")
         self.start("martlet-scheduler", "--store", f"unix:{self.store_socket}", "--no-units", "--machine", "desk",
-                   "--fleet-socket", os.path.join(folder, "fleet.sock"))
+                   "--data", os.path.join(folder, "scheduler"), "--fleet-socket", os.path.join(folder, "fleet.sock"))
         self.fleet = Fleet(os.path.join(folder, "fleet.sock"))
         until("fleet's API is served", lambda: os.path.exists(self.fleet.path))
 

@@ -100,6 +100,13 @@ package struct ProblemTracker: Equatable, Sendable {
         guard let first = view.store?.members.first(where: { $0.status != nil }) else {
             return term != nil
         }
+        // After a start without a quorum, only the names tell which member is this machine's. If they
+        // do not, a second report is better than none.
+        if view.machines.isEmpty,
+            view.store?.members.contains(where: { $0.name == machine }) != true
+        {
+            return true
+        }
         return view.machines.machine(ofMember: first.name, at: first.peerAddress) == machine
     }
 

@@ -27,6 +27,8 @@ package struct LeaderLoop: Core {
         case connect(Call, address: String, via: String?)
         /// Posts JSON, or sends a GET without a body. Answered by `delivered`.
         case request(Call, url: String, body: String?)
+        /// Keeps the webhook's URL for the next start, which may have no quorum to read it with.
+        case saveWebhook(String?)
         /// For `Dispatcher`.
         case hints(RolloutHints)
         case log(LogLine)
@@ -48,9 +50,12 @@ package struct LeaderLoop: Core {
     /// `secret` returns new random bytes each time, for the tickets of volume transfers.
     package init(
         machine: String, controllers: [ControllerKind] = ControllerKind.allCases,
-        secret: @escaping () -> [UInt8]
+        savedWebhook: String? = nil, secret: @escaping () -> [UInt8]
     ) {
-        slots = controllers.map { ControllerSlot($0, $0.make(machine: machine, secret: secret)) }
+        slots = controllers.map {
+            ControllerSlot(
+                $0, $0.make(machine: machine, savedWebhook: savedWebhook, secret: secret))
+        }
     }
 
     /// Whether all records have been read, and the members asked, at least once.

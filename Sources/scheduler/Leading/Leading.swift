@@ -21,7 +21,9 @@ package import Wire
 package enum ControllerKind: CaseIterable, Sendable {
     case projects, rollouts, volumes, addresses, ingress, images, timeline, notifications
 
-    func make(machine: String, secret: @escaping () -> [UInt8]) -> any LeaderController {
+    func make(machine: String, savedWebhook: String?, secret: @escaping () -> [UInt8])
+        -> any LeaderController
+    {
         switch self {
         case .projects: ProjectAdapter()
         case .rollouts: RolloutAdapter(machine: machine)
@@ -30,7 +32,7 @@ package enum ControllerKind: CaseIterable, Sendable {
         case .ingress: IngressAdapter(machine: machine)
         case .images: ImageAdapter()
         case .timeline: TimelineAdapter()
-        case .notifications: NotificationAdapter(machine: machine)
+        case .notifications: NotificationAdapter(machine: machine, savedWebhook: savedWebhook)
         }
     }
 }

@@ -28,6 +28,4 @@ enum Limits {
     static let images = Instant.Span.seconds(1)
     static let timeline = Instant.Span.milliseconds(250)
     static let notifications = Instant.Span.seconds(1)
-    /// The pause between two reads of a member's own state, while the store has no quorum.
-    static let localRead = Instant.Span.seconds(5)
 }

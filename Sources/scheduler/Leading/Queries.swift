@@ -99,9 +99,3 @@ struct Queries {
         return entries.filter { $0.number > last }.map { $0.query.effect(.query(kind, $0.number)) }
     }
 }
-
-extension RangeRequest {
-    static func all(under prefix: [UInt8]) -> RangeRequest {
-        RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-    }
-}

@@ -224,7 +224,10 @@ enum SchedulerManPage {
                 "/etc/martlet/cluster.conf",
                 "The store's endpoints and the certificate; see --store."
             ),
-            ("/var/lib/martlet/scheduler", "This machine's assignments, kept across reboots."),
+            (
+                "/var/lib/martlet/scheduler",
+                "This machine's assignments and the webhook's URL, kept across reboots."
+            ),
         ])
 
     private static let signals = ManPageSection(

@@ -81,7 +81,7 @@ start_scheduler() {
         why="this host cannot run a node"
     fi
     say "martlet-scheduler runs no units and no containers here: $why"
-    start_daemon "$1" scheduler "$3" "${store[@]}" --no-units
+    start_daemon "$1" scheduler "$3" "${store[@]}" --no-units --data "$1/scheduler/data"
 }
 
 # These two must not act on this host's own /etc/martlet, hence the empty config.

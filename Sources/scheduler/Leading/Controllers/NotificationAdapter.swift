@@ -11,51 +11,32 @@ struct NotificationAdapter: LeaderController {
     let prefixes = [SystemKeys.webhookURL]
     private var tracker: ProblemTracker
     private var requests: [WebhookRequest] = []
-    /// It is `never` once the watch has delivered the URLs.
-    private var nextLocalRead = Instant.zero
-    /// The machines in a member's own state, which say on which one each member runs.
-    private var localMachines: [KeyValue] = []
+    /// By key.
+    private var urls: [[UInt8]: String] = [:]
+    private var savedWebhook: String?
 
-    init(machine: String) { tracker = ProblemTracker(machine: machine) }
+    init(machine: String, savedWebhook: String?) {
+        tracker = ProblemTracker(machine: machine)
+        self.savedWebhook = savedWebhook
+        urls[SystemKeys.webhookURL] = savedWebhook
+    }
 
     mutating func apply(_ update: WatchUpdate, under prefix: [UInt8], at time: Time) {
         guard prefix == SystemKeys.webhookURL else { return }
-        (nextLocalRead, localMachines) = (.never, [])
-        setURLs(update)
-    }
-
-    private mutating func setURLs(_ update: WatchUpdate) {
-        for kind in WebhookKind.allCases {
-            var (isGiven, url) = (update.isSnapshot, [UInt8]?.none)
-            update.replay { if $0.key == kind.urlKey { (isGiven, url) = (true, $1) } }
-            if isGiven { tracker.setURL(url.map { String(decoding: $0, as: UTF8.self) }, of: kind) }
-        }
+        if update.isSnapshot { urls = [:] }
+        update.replay { urls[$0.key] = $1.map { String(decoding: $0, as: UTF8.self) } }
     }
 
     mutating func observe(_ pass: inout Pass) {
         pass.review = Limits.notifications
-        readWithoutQuorum(&pass)
-        var view = pass.view
-        for pair in localMachines { view.apply(pair, pair.value) }
+        let webhook = urls[SystemKeys.webhookURL]
+        if exchange(&savedWebhook, with: webhook) != webhook { pass.emit(.saveWebhook(webhook)) }
+        for kind in WebhookKind.allCases { tracker.setURL(urls[kind.urlKey], of: kind) }
         tracker.observe(
-            view, isCurrent: pass.isCurrent, term: pass.leadership?.condition.number, at: pass.wall)
+            pass.view, isCurrent: pass.isCurrent, term: pass.leadership?.condition.number,
+            at: pass.wall)
         for request in exchange(&requests, with: []) { send(request, &pass) }
         while let request = tracker.takeRequest(at: pass.wall) { send(request, &pass) }
-    }
-
-    /// A watch cannot begin without a quorum, so a scheduler that starts then reads a member's own state.
-    private mutating func readWithoutQuorum(_ pass: inout Pass) {
-        guard nextLocalRead <= pass.time.now, let store = pass.view.store, store.leading == nil
-        else { return }
-        let queries = [SystemKeys.webhookURL, SystemKeys.machines].map {
-            var request = RangeRequest.all(under: $0)
-            request.serializable = true
-            return Query.range(request)
-        }
-        guard let answers = pass.queries.take(queries) else { return }
-        nextLocalRead = pass.time.now + Limits.localRead
-        if case .store(.range(let urls)) = answers[0] { setURLs(.snapshot(urls.kvs)) }
-        if case .store(.range(let machines)) = answers[1] { localMachines = machines.kvs }
     }
 
     private mutating func send(_ request: WebhookRequest, _ pass: inout Pass) {

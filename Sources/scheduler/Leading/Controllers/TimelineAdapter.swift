@@ -46,7 +46,8 @@ struct TimelineAdapter: LeaderController {
     }
 
     private mutating func deletions(_ queries: inout Queries) -> [Operation] {
-        var request = RangeRequest.all(under: Timeline.prefix)
+        var request = RangeRequest(
+            key: Timeline.prefix, rangeEnd: SystemKeys.end(of: Timeline.prefix))
         switch trim {
         case .idle: return []
         case .counting: request.countOnly = true

@@ -22,7 +22,7 @@ final class DispatcherShell {
         runner = CoreRunner(core, on: client.loop)
         store = StoreShell(client) { [runner] in runner.send(.store($0)) }
         prober = ReachabilityProber(client)
-        controllers = LeaderLoopShell(client, machine: options.machine, log) { [runner] in
+        controllers = LeaderLoopShell(client, options, log) { [runner] in
             runner.send(.rollouts($0))
         }
         bans = BanPublisher(client) { [runner] in runner.core.bans }

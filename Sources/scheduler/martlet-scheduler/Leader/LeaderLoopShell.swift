@@ -18,15 +18,21 @@ final class LeaderLoopShell {
     private let runner: CoreRunner<LeaderLoop>
     private let store: StoreShell<LeaderLoop.Call>
     private let prober: ReachabilityProber
+    private let webhook: WebhookFile
     private let log: Log
     private let onHints: (RolloutHints) -> Void
     private var http: HTTPClient?
 
     private static let requestTimeout = Instant.Span.seconds(10)
 
-    init(_ client: Client, machine: String, _ log: Log, onHints: @escaping (RolloutHints) -> Void) {
+    init(
+        _ client: Client, _ options: Options, _ log: Log, onHints: @escaping (RolloutHints) -> Void
+    ) {
         (self.client, self.log, self.onHints) = (client, log, onHints)
-        let core = LeaderLoop(machine: machine) { Secret.random(count: Tickets.Limits.secret) }
+        webhook = WebhookFile(directory: options.data)
+        let core = LeaderLoop(machine: options.machine, savedWebhook: webhook.url) {
+            Secret.random(count: Tickets.Limits.secret)
+        }
         runner = CoreRunner(core, on: client.loop)
         store = StoreShell(client) { [runner] in runner.send(.store($0)) }
         prober = ReachabilityProber(client)
@@ -59,6 +65,7 @@ final class LeaderLoopShell {
             }
         case .request(let call, let url, let body):
             request(url, body) { runner.send(.answered(call, .delivered(failure: $0))) }
+        case .saveWebhook(let url): webhook.save(url, log)
         case .hints(let hints): onHints(hints)
         case .log(let line): log.write(line)
         }
