@@ -684,7 +684,8 @@ let package = Package(
             ],
             resources: ["Fixtures"]),
         tests(
-            "RolloutEngineTests", ["RolloutEngine", "Placement", "Base", "ClusterModel", "Wire"]),
+            "RolloutEngineTests",
+            ["RolloutEngine", "Placement", "Base", "ClusterModel", "Volumes", "Wire"]),
         tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
         tests("InstallerTests", ["Installer", "BootSlots"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),

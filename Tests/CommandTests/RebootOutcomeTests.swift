@@ -37,6 +37,12 @@ import Wire
                 == .confirmed(slot: "version 2 in slot b"))
     }
 
+    @Test func aRebootThatIsCalledOffEndsTheWait() {
+        var status = before
+        (status.activity, status.rebootCalledOff) = ("idle", "why")
+        #expect(RebootOutcome(before: before, now: status) == .failed("does not reboot: why"))
+    }
+
     @Test func aFallbackIsAFailureWithItsReasonAsPlainText() {
         var status = after(running: 0, .slotBad, "idle")
         (status.failedVersion, status.failure) = ("2", "no\nstore")

@@ -173,6 +173,15 @@ import Wire
         #expect(machine.next() == nil && machine.agent.progress.contains(reason))
     }
 
+    @Test func aRebootThatIsCalledOffIsNotRequestedAgain() throws {
+        var machine = Harness { $0.hasSource = false }
+        machine.agent.requestReboot(machine.view)
+        machine.view.cluster?.rebootLocks["m1"] = RebootRecord(exclusive: true, calledOff: "why")
+        #expect(try machine.answer(.done) == .releaseLock)
+        machine.view.cluster?.rebootLocks = [:]
+        #expect(machine.next() == nil && machine.agent.rebootCalledOff == "why")
+    }
+
     @Test func aRepeatedHoldCancelsARequestedReboot() {
         var machine = Harness(journal: UpdateJournal(hold: "audit"))
         machine.agent.requestReboot(machine.view)

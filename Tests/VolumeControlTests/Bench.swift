@@ -13,6 +13,8 @@ final class Bench {
     var failing: VolumeAction?
     var isPermanent = true
     var isHealthy = true
+    /// The machine on which the unit fails in any case.
+    var broken: String?
     private var work = VolumeWork()
     private var controller = VolumeController()
     private var now = Instant.zero + .seconds(1_000_000)
@@ -101,7 +103,8 @@ final class Bench {
             let runs = view.volumes!.contains {
                 $0.machine == name && !$0.abandoned && $0.movingTo.isEmpty
             }
-            let report = UnitReport(active: isHealthy ? "active" : "failed", hash: desired.hash)
+            let report = UnitReport(
+                active: isHealthy && name != broken ? "active" : "failed", hash: desired.hash)
             view.apply(
                 .assignment(
                     of: "db.service", on: name,

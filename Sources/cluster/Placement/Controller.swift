@@ -421,6 +421,10 @@ package struct Controller: Equatable, Sendable {
     }
 
     private mutating func grant(at now: Instant, clock: UInt64, _ decisions: inout [Decision]) {
+        while let (machine, note) = reboots.calledOff.first {
+            set(reboot: note, of: machine, at: now)
+            decisions.append(.noteReboot(machine, note))
+        }
         for machine in reboots.grantLocks(at: now) { tell(of: machine, at: now) }
         for machine in reboots.draining {
             // A unit with data and no standby copy stops with its machine, and starts there again.

@@ -18,10 +18,13 @@ package struct RebootLocks: Equatable, Sendable {
         package var wave: UInt64
         /// The machine is not drained.
         package var keepsUnits: Bool
+        /// Why it will never be granted; empty if it may be.
+        package var calledOff: String
 
         package init(
             asked: UInt64, granted: UInt64 = 0, reason: String = "", isExclusive: Bool = false,
-            drainSeconds: UInt32 = 0, wave: UInt64 = 0, keepsUnits: Bool = false
+            drainSeconds: UInt32 = 0, wave: UInt64 = 0, keepsUnits: Bool = false,
+            calledOff: String = ""
         ) {
             self.asked = asked
             self.granted = granted
@@ -30,6 +33,7 @@ package struct RebootLocks: Equatable, Sendable {
             self.drainSeconds = drainSeconds
             self.wave = wave
             self.keepsUnits = keepsUnits
+            self.calledOff = calledOff
         }
 
         fileprivate func excludes(_ other: Request, inSameZone: Bool) -> Bool {
@@ -44,13 +48,31 @@ package struct RebootLocks: Equatable, Sendable {
         let reason: String
         /// `asked` of the request for which the work has been tried.
         let tried: UInt64?
+        /// The drain timeout does not end this wait.
+        let outlastsDeadline: Bool
 
-        package init(on machine: String, _ reason: String, tried: UInt64? = nil) {
+        package init(
+            on machine: String, _ reason: String, tried: UInt64? = nil,
+            outlastsDeadline: Bool = false
+        ) {
             (self.machine, self.reason, self.tried) = (machine, reason, tried)
+            self.outlastsDeadline = outlastsDeadline
+        }
+    }
+
+    /// Calls off one request of a machine.
+    package struct Cancellation: Equatable, Sendable {
+        let machine: String
+        let asked: UInt64
+        let reason: String
+
+        package init(on machine: String, asked: UInt64, _ reason: String) {
+            (self.machine, self.asked, self.reason) = (machine, asked, reason)
         }
     }
 
     package var volumeWaits: [VolumeWait] = []
+    package var cancellations: [Cancellation] = []
 
     private struct Waiter: Equatable {
         var machine: String
@@ -82,12 +104,23 @@ package struct RebootLocks: Equatable, Sendable {
     package mutating func set(_ note: Request?, of machine: String) -> Bool {
         let place = queue.firstIndex { $0.machine == machine }
         let old = place.map { queue.remove(at: $0) }
-        guard let note else { return old?.holdsLock == true }
+        guard let note, note.calledOff.isEmpty else { return old?.holdsLock == true }
         // A request that has replaced another one does not inherit its lock.
         let isSame = old?.note.wave == note.wave && old?.note.keepsUnits == note.keepsUnits
         let waiter = Waiter(machine: machine, note: note, since: isSame ? old?.since : nil)
         queue.insert(waiter, at: queue.firstIndex { $0.rank > waiter.rank } ?? queue.count)
         return !isSame && old?.holdsLock == true
+    }
+
+    /// The requests that are to be called off, as they are to be stored.
+    var calledOff: [(machine: String, note: Request)] {
+        cancellations.compactMap { cancellation in
+            guard var note = queue.first(where: { $0.machine == cancellation.machine })?.note,
+                note.asked == cancellation.asked, note.granted == 0
+            else { return nil }
+            (note.reason, note.calledOff) = ("", cancellation.reason)
+            return (cancellation.machine, note)
+        }
     }
 
     /// Hands out locks and returns the new holders. A machine that is already allowed to reboot
@@ -143,8 +176,11 @@ package struct RebootLocks: Equatable, Sendable {
                 "still running '\(left)'"
                 + (successor.map { " until it is healthy on '\($0)'" } ?? "")
                 + (count > 1 ? ", and \(count - 1) more" : "")
-        } else if waitsForVolumes,
-            let wait = volumeWaits.first(where: { $0.machine == machine && $0.tried != note.asked })
+        } else if !note.keepsUnits,
+            let wait = volumeWaits.first(where: {
+                $0.machine == machine && $0.tried != note.asked
+                    && (waitsForVolumes || $0.outlastsDeadline)
+            })
         {
             note.reason = wait.reason
         } else if let absence {

@@ -27,7 +27,8 @@ extension VolumeTransfers {
         let moves = operations.filter { !$0.isOver && $0.kind != .replicate }.flatMap { operation in
             [operation.source, operation.target].map {
                 RebootLocks.VolumeWait(
-                    on: $0, "moving \(operation.contents.names) to '\(operation.target)'")
+                    on: $0, "moving \(operation.contents.names) to '\(operation.target)'",
+                    outlastsDeadline: operation.isSwitching)
             }
         }
         return moves
@@ -36,5 +37,22 @@ extension VolumeTransfers {
                     on: $0.source, "moving \($0.contents.names) to '\($0.machine)'",
                     tried: $0.reboot)
             }
+    }
+
+    /// A machine does not reboot if its units have failed on their standby copy.
+    package var rebootCancellations: [RebootLocks.Cancellation] {
+        operations.compactMap { operation in
+            guard let planned = operation.plannedSwitch, let reason = operation.switchFailure else {
+                return nil
+            }
+            return .init(on: operation.target, asked: planned.asked, reason)
+        }
+    }
+}
+
+extension VolumeOperation {
+    /// From when a planned switch stops its units, it needs both machines for the way back.
+    fileprivate var isSwitching: Bool {
+        plannedSwitch.map { $0.goesBack || holdsUnits || phase == .starting } ?? false
     }
 }

@@ -61,3 +61,22 @@ struct PlannedSwitches {
         return switches
     }
 }
+
+extension RolloutController {
+    /// A switch of this wave that goes back has called a reboot off. The release is to blame if
+    /// the units have failed on a machine that runs it.
+    mutating func followSwitches() {
+        for move in cluster.volumeTransfers.operations {
+            guard let planned = move.plannedSwitch, planned.wave == rollout.waveID,
+                let failure = move.switchFailure
+            else { continue }
+            if !rollout.rollingBack, !planned.unit.isEmpty, findings.changed.contains(move.source),
+                !findings.updating.contains(planned.unit.application)
+            {
+                blame(RolloutSuspect(machine: move.source, unit: planned.unit), failure)
+            } else if rollout.isChanging(move.target) {
+                halt("the reboot of '\(move.target)' was called off: \(failure)")
+            }
+        }
+    }
+}

@@ -12,6 +12,7 @@ extension RolloutController {
                 react(to: failure, at: index)
             }
         }
+        followSwitches()
         awaitWave()
     }
 

@@ -55,7 +55,7 @@ extension RolloutController {
             problem.sentence)
     }
 
-    private mutating func blame(_ suspect: RolloutSuspect, _ reason: String) {
+    mutating func blame(_ suspect: RolloutSuspect, _ reason: String) {
         turnBack(
             because: "\(rollout.subject) failed on '\(suspect.machine)': \(reason)",
             suspect: suspect)

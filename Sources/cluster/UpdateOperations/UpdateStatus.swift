@@ -51,6 +51,9 @@ extension UpdateStatusResponse {
     package var problems: [String] {
         var lines = (record?.hold ?? "").isEmpty ? [] : ["on hold: \(record!.hold)"]
         lines += (record?.alarms ?? []).map { "alarm: \($0)" }
+        if !rebootCalledOff.isEmpty {
+            lines.append("the reboot was called off: \(rebootCalledOff)")
+        }
         if let last = record?.failure, !last.booted {
             lines.append("cannot change to version \(last.version): \(last.reason)")
         }

@@ -80,18 +80,19 @@ struct AutomaticOperations {
     /// Without a target, the operation is recorded as failed, so that its reason is shown.
     private func start(
         _ kind: VolumeOperationKind, _ group: VolumeGroup, _ choice: VolumeTargets.Choice,
-        copy: UInt64 = 0
+        copy: UInt64 = 0, planned: PlannedSwitch? = nil
     ) {
         var operation = VolumeOperation(kind, of: group, to: choice.machine ?? "", in: view)
         (operation.id, operation.copy, operation.automatic) = (draft.newID(), copy, true)
-        operation.cluster = draft.context.cluster
+        (operation.cluster, operation.plannedSwitch) = (draft.context.cluster, planned)
         if kind == .replicate { operation.rate = UInt64(group.standby?.rate ?? 0) }
         guard case .refused(let reason) = choice else { return draft.enter(.requested, operation) }
         Handover(operation, draft).forgetFailures()
         draft.enter(.failed, operation, reason: reason)
     }
 
-    /// It is tried once for each reboot. If it fails, the units stop with their machine.
+    /// It is tried once for each reboot. If the data cannot move, the units stop with their machine.
+    /// Units that are broken already have nothing to go back to, and the reboot may be their repair.
     private func switchOver(_ group: VolumeGroup, to standby: VolumeCopy) {
         guard let lock = view.rebootLocks[group.machine], lock.granted == 0,
             standby.reboot != lock.asked
@@ -99,7 +100,10 @@ struct AutomaticOperations {
         draft.change(standby) { $0.reboot = lock.asked }
         guard !view.runningUnits(of: group).isEmpty else { return }
         let obstacle = draft.targets.obstacle(to: group, on: standby.machine)
-        start(.move, group, obstacle.map { .refused($0) } ?? .machine(standby.machine))
+        let planned = PlannedSwitch(asked: lock.asked, wave: lock.wave)
+        start(
+            .move, group, obstacle.map { .refused($0) } ?? .machine(standby.machine),
+            planned: draft.unhealthyUnit(of: group) == nil ? planned : nil)
     }
 
     private func promote(_ standby: VolumeCopy, of group: VolumeGroup, _ absence: Instant.Span) {

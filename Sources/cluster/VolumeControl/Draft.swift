@@ -140,6 +140,16 @@ final class Draft {
         return isProven ? nil : "the units have only just started"
     }
 
+    /// The first unit of the group that should work on its machine, and does not at this moment.
+    func unhealthyUnit(of group: VolumeGroup) -> String? {
+        view.runningUnits(of: group).first { unit in
+            let condition = location(of: unit, on: group.machine).map {
+                health.condition(of: unit, $0)
+            }
+            return condition != .healthy && condition != .exited
+        }
+    }
+
     /// Whether all of the group's units stop by themselves when their machine is cut off.
     func isFenced(_ group: VolumeGroup) -> Bool {
         group.data.units.allSatisfy { unit in

@@ -229,11 +229,7 @@ struct OperationSteps {
         guard draft.duration(of: operation) >= Limits.units else {
             return draft.change(operation) { $0.reason = String(doubt.prefix(Limits.reason)) }
         }
-        draft.enter(
-            .failed, operation,
-            reason:
-                "the data is now on '\(operation.target)', and the earlier copy is kept, but \(doubt)"
-        )
+        failStart(operation, of: group, doubt)
     }
 
     // MARK: Failures

@@ -13,6 +13,7 @@
 ///   installed what the source had then. A new leader repeats that part.
 /// - An older copy becomes current only by an operator's request, or by `promote=` in `Standby=`.
 /// - Data that was ever current is deleted only by an operator, or once its successor is healthy.
+/// - A planned switch that breaks its units is undone by a second move, which loses no write.
 /// - A restored store continues nothing.
 ///
 /// Imports: `Problems`, `Records`, `Placement`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`, `Base`.

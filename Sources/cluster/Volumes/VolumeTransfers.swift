@@ -70,6 +70,12 @@ extension VolumeOperation: VolumeSetRecord {
     package var isUnderWay: Bool { !isOver && phase != .requested }
     package var holdsUnits: Bool { [.stopping, .finishing, .installing].contains(phase) }
 
+    /// Why the data goes back, if this move undoes a planned switch.
+    package var switchFailure: String? {
+        guard let plannedSwitch, plannedSwitch.goesBack else { return nil }
+        return "after the switch of \(contents.names) to '\(source)', \(plannedSwitch.fault)"
+    }
+
     /// What it is doing, such as "copying to 'm2'".
     package var activity: String {
         switch phase {

@@ -42,6 +42,7 @@ final class SimulatedUsers {
             for node in world.nodes where node.hasPower && world.store.unavailableSince == nil {
                 let key = SystemKeys.reboots + Array(node.name.utf8)
                 let record: RebootRecord? = LeaderView.read(world.store[key])
+                if record?.calledOff.isEmpty == false { write(.delete(key)) }
                 guard let record, record.granted != 0 else { continue }
                 node.powerOff()
                 world.after(generator.around(.seconds(5))) { [self] in

@@ -13,6 +13,7 @@ extension Updater {
         guard inDetail else { return }
         (status.failureLog, status.record) = (failure?.log ?? [], runner.record)
         (status.history, status.lastCheck) = (runner.agent.journal.history, runner.agent.lastCheck)
+        status.rebootCalledOff = runner.agent.rebootCalledOff
         status.source = runner.transfers.source?.description ?? ""
     }
 

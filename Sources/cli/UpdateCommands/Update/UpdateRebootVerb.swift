@@ -129,6 +129,11 @@ enum RebootOutcome: Equatable {
             self = .pending("no answer")
             return
         }
+        guard now.rebootCalledOff.isEmpty || now.boot != before.boot || now.activity == "rebooting"
+        else {
+            self = .failed("does not reboot: \(now.rebootCalledOff.printable)")
+            return
+        }
         guard now.boot != before.boot else {
             self = .pending(
                 now.activity == "idle" && !now.detail.isEmpty

@@ -88,6 +88,7 @@ struct ClusterState {
     mutating func plan(at time: Time) -> [Controller.Decision] {
         if exchange(&hasNewTransfers, with: false) {
             controller.reboots.volumeWaits = transfers.rebootWaits
+            controller.reboots.cancellations = transfers.rebootCancellations
         }
         return controller.plan(at: time.now, clock: time.clock)
     }

@@ -100,6 +100,18 @@ extension UpdateAgent {
         return .reboot(movesLeader: movesLeader)
     }
 
+    /// Withdraws a request that the leader has called off. A rollout learns of that by itself.
+    mutating func abandonReboot(_ view: MachineView) -> Action? {
+        guard let reason = view.cluster?.rebootLocks[view.name]?.calledOff, !reason.isEmpty else {
+            return nil
+        }
+        if journal.rebootRequest == view.boot {
+            (journal.rebootRequest, rebootCalledOff) = ("", String(reason.prefix(Limits.reason)))
+            journal.note("the reboot was called off: \(rebootCalledOff)", at: view.time)
+        }
+        return .releaseLock
+    }
+
     /// The next machine must know of a failure here before it gets the lock.
     mutating func release(_ lock: RebootRecord, _ view: MachineView) -> Action? {
         guard lock.granted != 0 else { return .releaseLock }

@@ -48,6 +48,8 @@ package struct UpdateAgent: Sendable {
     /// The result of the last check.
     package internal(set) var lastCheck = ""
     package internal(set) var checkFailure: String?
+    /// Why the reboot that an operator last asked for was called off; empty if it was not.
+    package internal(set) var rebootCalledOff = ""
 
     var generator: SeededGenerator
     var nextCheck = Instant.never
@@ -103,6 +105,7 @@ package struct UpdateAgent: Sendable {
             progress = delay.reason
             return reports.first.map(Action.report) ?? dueCheck(view)
         }
+        if let release = abandonReboot(view) { return release }
         let reboot = rebootOrder(view)
         if let event = reports.first { return .report(event) }
         if reboot == nil, let lock = view.cluster?.rebootLocks[view.name], lock.exclusive {
@@ -158,7 +161,7 @@ package struct UpdateAgent: Sendable {
     package mutating func checkNow() { if policy.hasSource { nextCheck = .zero } }
 
     package mutating func requestReboot(_ view: MachineView) {
-        journal.rebootRequest = view.boot
+        (journal.rebootRequest, rebootCalledOff) = (view.boot, "")
         journal.note("a coordinated reboot was requested", at: view.time)
     }
 
