@@ -9,11 +9,16 @@ package struct HostFacts: Equatable, Sendable {
         var range: AddressRange
     }
 
+    struct PublishedPort: Equatable {
+        var port: PortRange
+        var container: NetworkPlan.Endpoint
+    }
+
     /// The MTU of the link that has each address.
     private(set) var mtus: [String: UInt32] = [:]
     package private(set) var hasLink = false
-    /// Where podman forwards each published port.
-    private(set) var published: [PortRange: NetworkPlan.Endpoint] = [:]
+    /// Where podman forwards each published port. Two addresses may have the same port.
+    private(set) var published: [PublishedPort] = []
     var sources: [String] = []
     private var addresses: [LocalNetwork] = []
     private var routes: [LocalNetwork] = []
@@ -66,14 +71,15 @@ package struct HostFacts: Equatable, Sendable {
 
     /// Takes netavark's table, whose rules end in "tcp dport 8080 dnat ip to 10.88.0.2:80".
     package mutating func read(netavark text: String) {
-        published = [:]
+        published = []
         for line in text.split(separator: "\n") {
             let words = Array(line.split(whereSeparator: \.isWhitespace).suffix(7))
             guard words.count == 7, words[1] == "dport", words[3...5] == ["dnat", "ip", "to"],
-                let port = try? PortRange("\(words[2])/\(words[0])"), published[port] == nil,
+                let port = try? PortRange("\(words[2])/\(words[0])"),
                 let target = RouteAddress(String(words[6]))
             else { continue }
-            published[port] = NetworkPlan.Endpoint(target.host, UInt32(target.port))
+            published.append(
+                PublishedPort(port: port, container: .init(target.host, UInt32(target.port))))
         }
     }
 

@@ -4,6 +4,7 @@
 /// - `Tunnel` is the configuration of WireGuard and podman; `TunnelMonitor` probes the peers.
 /// - `PodmanNetworks` decides what podman's network files hold.
 /// - `ServiceRules` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
+/// - `DatagramRoutes` says which UDP flows the kernel must forget.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///
 /// Invariants:

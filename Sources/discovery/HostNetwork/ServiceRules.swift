@@ -1,6 +1,6 @@
 internal import Balance
 internal import Catalog
-package import NetworkModel
+internal import NetworkModel
 internal import UnitFiles
 internal import Wire
 
@@ -11,8 +11,7 @@ package struct ServiceRules {
         var endpoint: NetworkPlan.Endpoint
     }
 
-    /// The kernel keeps sending a UDP flow to its instance, so the flows of one that is gone are deleted.
-    package private(set) var datagramEndpoints: [NetworkPlan.Endpoint] = []
+    package private(set) var datagrams: DatagramRoutes
     private var services: [(address: IPv4Address, rules: [String])] = []
     private let records: NetworkRecords
     private let tunnel: Tunnel
@@ -20,6 +19,7 @@ package struct ServiceRules {
 
     init(_ records: NetworkRecords, _ tunnel: Tunnel, _ facts: HostFacts, avoiding: Set<String>) {
         (self.records, self.tunnel, self.facts) = (records, tunnel, facts)
+        datagrams = DatagramRoutes(serviceRange: tunnel.range.serviceRange, facts)
         let lost = records.lostInstances
         var targets: [IPv4Address: [Target]] = [:]
         for id in records.plan.services.keys.sorted() {
@@ -30,7 +30,7 @@ package struct ServiceRules {
             let chosen = (reachable.isEmpty ? service.routable : reachable).compactMap(target)
             let priority = chosen.map(\.instance.priority).min()
             targets[address, default: []] += chosen.filter { $0.instance.priority == priority }
-            datagramEndpoints += chosen.filter { $0.instance.transport == .udp }.map(\.endpoint)
+            for target in chosen { datagrams.add(target.endpoint, to: address) }
         }
         services = targets.keys.sorted().map { ($0, ServiceRules.rules(targets[$0]!)) }
     }
@@ -40,10 +40,10 @@ package struct ServiceRules {
         guard var endpoint = records.plan.endpoint(of: instance, from: records.machine) else {
             return nil
         }
+        let port = PortRange(endpoint.port, isUDP: instance.transport == .udp)
         if !endpoint.isContainer, instance.machine == records.machine,
             facts.mtus[instance.address] != nil,
-            let container = facts.published[
-                PortRange(endpoint.port, isUDP: instance.transport == .udp)]
+            let container = facts.published.first(where: { $0.port == port })?.container
         {
             endpoint = container
         }

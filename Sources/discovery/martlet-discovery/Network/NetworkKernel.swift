@@ -3,7 +3,6 @@ import Daemon
 import EventLoop
 import HostNetwork
 import NetworkModel
-import Relay
 
 /// Runs ip(8), wg(8) and nft(8). As programs, they take no memory between changes.
 final class NetworkKernel {
@@ -20,9 +19,7 @@ final class NetworkKernel {
     /// A nil value stands for a table that is known to be absent.
     private var tables: [String: RuleTable?] = [:]
     private var privateKey = ""
-    private var datagramEndpoints: [NetworkPlan.Endpoint] = []
-    private let daemonLoop: Loop
-    private lazy var filter = PacketFilter(on: daemonLoop)
+    private let flows: DatagramFlows
     /// Not the daemon's: nothing else may run while a change is half applied.
     private let loop = Loop()
 
@@ -30,8 +27,8 @@ final class NetworkKernel {
     private static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
     private static let timeout = Instant.Span.seconds(20)
 
-    init(on loop: Loop) {
-        daemonLoop = loop
+    init(on loop: Loop, _ log: Log) {
+        flows = DatagramFlows(on: loop, log)
         let listed = (try? run(["nft", "list", "tables"])) ?? ""
         hasEarlierRules = [ContainerNetwork.servicesTable, ContainerNetwork.firewallTable]
             .contains { listed.contains($0) }
@@ -104,6 +101,7 @@ final class NetworkKernel {
             try readFacts(&network)
         }
         if needsPublishedPorts {
+            flows.invalidate()
             // The table does not exist before the first container.
             network.facts.read(tables: try run(["nft", "list", "tables"]))
             let exists = network.facts.hasPodmanTable
@@ -111,7 +109,10 @@ final class NetworkKernel {
                 netavark: exists ? try run(["nft", "list", "table", "inet", "netavark"]) : "")
             needsPublishedPorts = false
         }
-        try balance(network.serviceRules(wanted))
+        let rules = network.serviceRules(wanted)
+        if tables[ContainerNetwork.servicesTable] == nil { flows.invalidate() }
+        try set(ContainerNetwork.servicesTable, rules.table)
+        flows.follow(rules.datagrams)
         // These come last, so that a full disk does not keep the rules from changing.
         try keepPodmanNetworks(wanted, network.facts)
         try keep(NetworkKernel.podmanSettings, wanted.podmanSettings)
@@ -161,17 +162,6 @@ final class NetworkKernel {
         publicKey = try run(["wg", "pubkey"], input: Array(privateKey.utf8)).filter {
             !$0.isWhitespace
         }
-    }
-
-    private func balance(_ rules: ServiceRules) throws {
-        try set(ContainerNetwork.servicesTable, rules.table)
-        let current = Set(rules.datagramEndpoints)
-        for gone in datagramEndpoints where !current.contains(gone) {
-            if let address = SocketAddress(literal: gone.address, port: gone.port) {
-                filter.forget(address)
-            }
-        }
-        datagramEndpoints = rules.datagramEndpoints
     }
 
     /// podman's network stays, as a local bridge for the containers that are on it.

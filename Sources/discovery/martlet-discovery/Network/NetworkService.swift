@@ -43,7 +43,7 @@ final class NetworkService: Service {
         settings.isMember = NetworkFiles.isMember(options.host.machine, options.store)
         network = HostNetwork(machine: options.host.machine, settings)
         files = NetworkFiles(context.log)
-        kernel = NetworkKernel(on: context.loop)
+        kernel = NetworkKernel(on: context.loop, context.log)
         files.load(into: &network)
         pending = Timer(on: context.loop) { [weak self] _ in self?.reconcile() }
         timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }

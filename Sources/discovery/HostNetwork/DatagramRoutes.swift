@@ -1,0 +1,59 @@
+package import NetworkModel
+internal import UnitFiles
+
+/// Where this machine's rules deliver UDP.
+///
+/// The kernel applies them only to a flow's first datagram, and each further one renews that choice.
+/// So a flow that disagrees with them must be deleted.
+package struct DatagramRoutes: Equatable, Sendable {
+    package struct End: Hashable, Sendable {
+        let address: IPv4Address
+        let port: UInt16
+
+        package init(_ address: IPv4Address, _ port: UInt16) {
+            (self.address, self.port) = (address, port)
+        }
+    }
+
+    /// The instances behind one service address.
+    private struct Instances: Equatable {
+        var containers: Set<IPv4Address> = []
+        var ports: Set<End> = []
+    }
+
+    private let serviceRange: AddressRange
+    private let ownAddresses: Set<IPv4Address>
+    private var services: [IPv4Address: Instances] = [:]
+    private var published: [UInt16: Set<End>] = [:]
+
+    init(serviceRange: AddressRange, _ facts: HostFacts) {
+        self.serviceRange = serviceRange
+        ownAddresses = Set(facts.mtus.keys.compactMap { IPv4Address($0) })
+        for forward in facts.published where forward.port.isUDP {
+            guard let address = IPv4Address(forward.container.address) else { continue }
+            published[forward.port.numbers.lowerBound, default: []].insert(
+                End(address, forward.container.port))
+        }
+    }
+
+    /// A container with an address of its own gets UDP on every port, whatever it has declared.
+    mutating func add(_ endpoint: NetworkPlan.Endpoint, to service: IPv4Address) {
+        guard let address = IPv4Address(endpoint.address) else { return }
+        if endpoint.isContainer {
+            services[service, default: Instances()].containers.insert(address)
+        } else {
+            services[service, default: Instances()].ports.insert(End(address, endpoint.port))
+        }
+    }
+
+    /// A flow without a translation is delivered to its own destination.
+    package func isStale(sentTo destination: End, deliveredTo target: End) -> Bool {
+        if serviceRange.contains(destination.address) {
+            guard let instances = services[destination.address] else { return true }
+            return !instances.containers.contains(target.address)
+                && !instances.ports.contains(target)
+        }
+        return ownAddresses.contains(destination.address)
+            && published[destination.port]?.contains(target) == false
+    }
+}

@@ -1,0 +1,57 @@
+import HostNetwork
+import NetworkModel
+import Testing
+import Wire
+
+@Suite struct DatagramRoutesTests {
+    private var cluster = NetworkCluster(machines: 3)
+
+    private func isStale(_ destination: String, _ target: String) throws -> Bool {
+        var host = cluster.host("m1")
+        _ = host.facts.read(links: #"[{"mtu":1500,"addr_info":[{"local":"192.168.0.1"}]}]"#)
+        host.facts.read(
+            netavark: """
+                ip daddr 127.0.0.1 udp dport 1514 dnat ip to 10.24.16.4:514
+                udp dport 1514 dnat ip to 10.24.16.5:514
+                tcp dport 53 dnat ip to 10.24.16.5:53
+                """)
+        let ends = [destination, target].map { text in
+            let parts = text.split(separator: ":")
+            return DatagramRoutes.End(IPv4Address(parts[0])!, UInt16(parts[1])!)
+        }
+        return host.serviceRules(try #require(host.tunnel)).datagrams.isStale(
+            sentTo: ends[0], deliveredTo: ends[1])
+    }
+
+    @Test mutating func aFlowToAnUndeclaredPortEndsWithItsInstance() throws {
+        let old = cluster.run("sink", "sink.service", on: "m2")
+        cluster.run("sink", "sink.service", on: "m3")
+        let sink = cluster.address("sink") + ":8125"
+        #expect(try !isStale(sink, "10.24.17.9:8125") && isStale(sink, sink))
+        cluster.put(old, nil)
+        // Another service takes over the container's address.
+        cluster.run("other", "other.service", on: "m2")
+        #expect(try isStale(sink, "10.24.17.9:8125") && !isStale(sink, "10.24.18.9:8125"))
+    }
+
+    @Test mutating func aUnitWithoutAContainerHasOnlyItsPort() throws {
+        cluster.run("dns", "dns.service", on: "m2") {
+            ($0.containerAddress, $0.transport) = ("", .udp)
+        }
+        let dns = cluster.address("dns") + ":53"
+        #expect(try !isStale(dns, "10.24.17.1:20001") && isStale(dns, "10.24.17.1:20002"))
+    }
+
+    @Test(arguments: [
+        ("192.168.0.1:1514", "192.168.0.1:1514", true),
+        ("192.168.0.1:1514", "10.24.16.6:514", true),
+        ("192.168.0.1:1514", "10.24.16.5:514", false),
+        ("192.168.0.2:1514", "192.168.0.2:1514", false),
+        ("192.168.0.1:53", "192.168.0.1:53", false),
+    ])
+    func aPublishedPortLeadsToItsContainer(destination: String, target: String, isDeleted: Bool)
+        throws
+    {
+        #expect(try isStale(destination, target) == isDeleted)
+    }
+}
