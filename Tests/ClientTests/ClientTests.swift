@@ -29,6 +29,7 @@ import Wire
             return
         }
         #expect(tried.map(\.address) == bench.client.addresses)
+        #expect(bench.put().failure?.isConnectionRefused == true)
         #expect(bench.put().failure?.mayHaveHappened == false)
     }
 

@@ -2,6 +2,13 @@ import CloudConfig
 import Testing
 
 @Suite struct ReadingTests {
+    @Test(arguments: [
+        ("hostnme: a", true), ("zzzzzz: a", false), ("coreos: {write_files: []}", false),
+    ])
+    func onlyAKeyThatResemblesAnotherIsMisspelled(body: String, isMisspelled: Bool) {
+        #expect(read(body).diagnostics.map(\.isMisspelledKey) == [isMisspelled])
+    }
+
     @Test(
         arguments: [
             ("hostname: my_host_", "invalid host name"), ("hostname: a-", "invalid host name"),

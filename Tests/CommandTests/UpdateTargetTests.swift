@@ -1,5 +1,6 @@
 import Client
 import EventLoop
+import RPC
 import Testing
 import UpdateOperations
 
@@ -7,9 +8,8 @@ import UpdateOperations
 @Suite struct UpdateTargetTests {
     private let target = UpdateTarget(name: "this machine", address: .unix("/run/update.sock"))
 
-    private func advice(_ reason: LoopFailure.Reason) -> String {
-        let failure = LoopFailure(reason, "connect to", target.address!.description)
-        return target.reason(.unreachable([.init(target.address!, failure.description)]))
+    private func advice(_ obstacle: ConnectObstacle) -> String {
+        target.reason(.unreachable([.init(target.address!, "why", obstacle)]))
     }
 
     @Test func missingPermissionIsNotReportedAsAStoppedDaemon() {

@@ -22,7 +22,7 @@ import Wire
     @Test mutating func aPortIsClosedWhereAFirewallIsOnUnlessItIsPublic() throws {
         #expect(closed(80) == [])
         try turnOnFirewall(of: "m2")
-        #expect(closed(80) == ["m2"])
+        #expect(closed(80) == ["m2"] && closed(22) == ["m2"])
         #expect(closed(80, public: [PortRange(80)]) == [])
         #expect(closed(80, public: [PortRange(80, isUDP: true)]) == ["m2"])
     }

@@ -117,6 +117,7 @@ struct SecureTests {
                     + "TLS; set the CA (--ca or MARTLET_CA; members: --peer-ca-file) and, "
                     + "if required, a client certificate")
             #expect(call.failure?.mayHaveRun == false)
+            #expect(call.failure?.obstacle == .requiresTLS)
             #expect(echo.closed[0] == .insecure(.plainMartlet) && echo.seen.isEmpty)
             channel.close()
             echo.server.close()

@@ -304,7 +304,7 @@ import Wire
         #expect(machine.next() == nil)
         machine.view.table =
             MachineModel(running: .b, [Harness.good, ("martlet-b.conf", "2", 2)]).table
-        #expect(try machine.answer(.failed("store")) == .checkHealth)
+        #expect(try machine.answer(.unhealthy("down", checks: ["store"])) == .checkHealth)
         #expect(try machine.answer(.done) == .checkHealth)
         #expect(machine.next() == .releaseLock && machine.agent.journal.floor == "2")
     }
@@ -323,8 +323,8 @@ import Wire
 
     @Test(arguments: [
         (UpdateAgent.Outcome.done, false),
-        (.failed("martlet-store is unhealthy (no leader)"), true),
-        (.failed("other.service is failed"), false),
+        (.unhealthy("no leader", checks: ["store"]), true),
+        (.unhealthy("no quorum", checks: ["other.service"]), false),
     ])
     func aFallbackIsBlamedOnlyWhenTheOldVersionIsKnown(
         check: UpdateAgent.Outcome, isMachineFault: Bool
@@ -332,11 +332,11 @@ import Wire
         var machine = Harness(
             journal: UpdateJournal(pending: PendingUpdate(version: "2", origin: .rollout)))
         machine.view.table = MachineModel([Harness.good, ("martlet-b+0-1.conf", "2", 2)]).table
-        machine.view.bootFailure = BootFailure(
-            of: machine.view.table.entry(of: .b)!,
-            reason: "not healthy at the boot deadline: martlet-store is unhealthy (no quorum)")
+        var recorded = BootFailure(of: machine.view.table.entry(of: .b)!, reason: "no quorum")
+        recorded.checks = ["store"]
+        machine.view.bootFailure = BootFailure(decoding: recorded.encoded)
         #expect(
-            try machine.answer(.failed("martlet-store does not respond (refused)")) == .checkHealth)
+            try machine.answer(.unhealthy("refused", checks: ["store"])) == .checkHealth)
         #expect(machine.agent.record(machine.view).failure == nil)
         machine.view.now = machine.view.now + .seconds(60)
         try machine.answer(check)

@@ -104,7 +104,10 @@ package final class RolloutFollower {
         case .finished where rollout.rollingBack:
             showLog(of: rollout)
             let isOfBoot =
-                kind == .release && rollout.suspect == nil && rollout.cause.contains("failed on")
+                kind == .release && rollout.suspect == nil
+                && cluster.updateRecords.values.contains {
+                    $0.failure?.booted == true && $0.failure?.version == rollout.version
+                }
             let hint = isOfBoot ? ". For that boot's log, see 'martlet update why --all'" : ""
             throw .failed("\(line): \(rollout.cause.printable)\(hint)")
         case .finished: if !session.isJSON { show(line, about: "") }

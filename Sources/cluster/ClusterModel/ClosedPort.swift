@@ -1,4 +1,3 @@
-internal import NetworkModel
 package import UnitFiles
 internal import Wire
 
@@ -29,8 +28,7 @@ package struct ClosedPort: Equatable, Sendable {
 extension FirewallReport {
     fileprivate func isOpenByCloudConfig(_ port: UInt16) -> Bool {
         ports.contains { open in
-            guard open.reason.hasSuffix(FirewallOpening.reason) else { return false }
-            return (try? PortRange(open.ports))?.contains(tcp: port) == true
+            !open.automatic && (try? PortRange(open.ports))?.contains(tcp: port) == true
         }
     }
 }

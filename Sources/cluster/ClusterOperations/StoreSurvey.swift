@@ -22,7 +22,7 @@ package final class StoreSurvey {
     private var then: ((Findings) -> Void)?
     private var statuses: [UInt64: (status: StatusResponse, address: Address)] = [:]
     private var asked: [Address] = []
-    private var unreachable: [(address: Address, reason: String)] = []
+    private var unreachable: [(address: Address, failure: ClientFailure)] = []
     private var members: [MemberInfo]?
     /// Nil until they have been asked for, which they are only if a member counts any.
     private var alarms: AlarmsResponse?
@@ -92,7 +92,7 @@ package final class StoreSurvey {
             statuses[id] = (status, statuses[id]?.address ?? address)
         case .failure(let failure):
             statuses = statuses.filter { $1.address != address }
-            unreachable.append((address, StoreSurvey.reason(failure)))
+            unreachable.append((address, failure))
         }
     }
 
@@ -159,7 +159,7 @@ package final class StoreSurvey {
 
     /// On a member's unix socket we need no certificate, so that member vouches for the others.
     private func requestPeers() {
-        guard unreachable.contains(where: { StoreSurvey.asksForTLS($0.reason) }),
+        guard unreachable.contains(where: \.failure.requiresTLS),
             let address = statuses.min(by: { $0.key < $1.key })?.value.address
         else { return }
         open += 1
@@ -171,8 +171,6 @@ package final class StoreSurvey {
             completed()
         }
     }
-
-    private static func asksForTLS(_ reason: String) -> Bool { reason.contains("requires TLS") }
 
     // MARK: The report
 
@@ -189,7 +187,8 @@ package final class StoreSurvey {
             }
             let unheard = unreachable.map {
                 StoreReport.Member(
-                    id: 0, name: $0.address.description, response: .unreachable($0.reason))
+                    id: 0, name: $0.address.description,
+                    response: .unreachable(StoreSurvey.reason($0.failure)))
             }
             return StoreReport(heard + unheard)
         }
@@ -219,12 +218,12 @@ package final class StoreSurvey {
         if let answer = statuses[id] {
             return .status(answer.status, at: answer.address.description)
         }
-        guard let reason = unreachable.last(where: { addresses.contains($0.address) })?.reason
+        guard let failure = unreachable.last(where: { addresses.contains($0.address) })?.failure
         else {
             return .unreachable("no known client address")
         }
-        let isConnected = StoreSurvey.asksForTLS(reason) && connectedPeers?.contains(id) == true
-        return isConnected ? .behindTLS : .unreachable(reason)
+        let isConnected = failure.requiresTLS && connectedPeers?.contains(id) == true
+        return isConnected ? .behindTLS : .unreachable(StoreSurvey.reason(failure))
     }
 }
 

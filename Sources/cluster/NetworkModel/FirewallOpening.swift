@@ -7,9 +7,6 @@ package struct FirewallOpening: Equatable, Sendable, CustomStringConvertible {
     /// Addresses and ranges; empty for any source.
     package let sources: [String]
 
-    /// The end of its reason in a machine's list of open ports.
-    package static let reason = "the cloud-config"
-
     package init(ports text: String, sources: [String]) throws(UnitFault) {
         ports = text.lowercased() == "all" ? nil : try PortRange(text)
         self.sources = sources

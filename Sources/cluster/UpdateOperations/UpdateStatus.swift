@@ -39,12 +39,11 @@ extension UpdateStatusResponse {
         ])
     }
 
-    /// An idle daemon's detail says what it waits for.
+    /// The detail of an idle or installing daemon says by itself what it does or waits for.
     package var activityText: String {
         detail.isEmpty
             ? activity
-            : activity == "idle" || detail.hasPrefix("installing")
-                || detail.hasPrefix("downloading") ? detail : "\(activity): \(detail)"
+            : activity == "idle" || activity == "installing" ? detail : "\(activity): \(detail)"
     }
 
     /// A hold, alarms and failures, a line each.

@@ -26,17 +26,14 @@ package struct UpdateTarget {
 
     /// The message is only the reason.
     func error(_ failure: ClientFailure) -> OperationError {
-        var isDenied = failure.code == .notPermitted
-        if case .unreachable(let tried) = failure, isLocal {
-            isDenied = tried.contains(where: \.isPermissionDenied)
-        }
+        let isDenied = failure.code == .notPermitted || isLocal && failure.isConnectionDenied
         return .machine(reason(failure), isDenied: isDenied)
     }
 
     package func reason(_ failure: ClientFailure) -> String {
         switch failure {
         case .refused(let error, _): TerminalText.escape(error.message)
-        case .unreachable(let tried) where isLocal && tried.contains(where: \.isPermissionDenied):
+        case .unreachable where isLocal && failure.isConnectionDenied:
             "permission denied on \(address!). Run this command as root"
         case .unreachable where isLocal:
             "\(failure.message). Check that martlet-update is running on this machine, "
@@ -107,11 +104,5 @@ extension [UpdateTarget] {
             }
         }
         completed()
-    }
-}
-
-extension ClientFailure.Unreached {
-    fileprivate var isPermissionDenied: Bool {
-        why.contains(LoopFailure.Reason.notPermitted.description)
     }
 }

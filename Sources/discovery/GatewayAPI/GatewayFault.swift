@@ -142,8 +142,7 @@ extension GatewayPlan {
         let fault: GatewayFault =
             switch (self, error.code) {
             case (_, .unauthenticated) where isAnonymous: .noUser
-            case (_, .invalidArgument) where error.message.hasPrefix("request is too large"):
-                .tooLarge
+            case (_, .invalidArgument) where error.sizeLimit != 0: .tooLarge
             case (.compact, .invalidArgument): .compacted
             case (.deleteUser, .invalidArgument), (.deleteRole, .invalidArgument),
                 (.revokeRole, .invalidArgument):

@@ -9,6 +9,7 @@ package struct Firewall: Equatable, Sendable {
         var ports: PortRange?
         var sources: [String] = []
         var reason: String
+        var isAutomatic = true
     }
 
     private let entries: [Entry]
@@ -38,7 +39,8 @@ package struct Firewall: Equatable, Sendable {
             let reasons = needed.filter { $0.ports == opening.ports }.map(\.reason)
             return Entry(
                 ports: opening.ports, sources: opening.sources,
-                reason: (reasons + [FirewallOpening.reason]).joined(separator: "; "))
+                reason: (reasons + ["the cloud-config"]).joined(separator: "; "), isAutomatic: false
+            )
         }
         let replaced = Set(configured.map(\.ports))
         entries = needed.filter { !replaced.contains($0.ports) } + configured
@@ -49,10 +51,11 @@ package struct Firewall: Equatable, Sendable {
         let sorted = entries.sorted {
             $0.ports?.numbers.lowerBound ?? .max < $1.ports?.numbers.lowerBound ?? .max
         }
-        return [OpenPort(ports: "icmp", reason: "ping, and errors of the network")]
+        return [OpenPort(ports: "icmp", reason: "ping, and errors of the network", automatic: true)]
             + sorted.map {
                 OpenPort(
-                    ports: $0.ports?.description ?? "all", sources: $0.sources, reason: $0.reason)
+                    ports: $0.ports?.description ?? "all", sources: $0.sources, reason: $0.reason,
+                    automatic: $0.isAutomatic)
             }
     }
 

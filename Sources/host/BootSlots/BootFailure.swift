@@ -10,6 +10,8 @@ package struct BootFailure: Equatable, Sendable {
     package var reason: String
     /// The end of that boot's journal.
     package var log: [String]
+    /// The names of the health checks that failed; empty if they are not known.
+    package var checks: [String] = []
 
     package init(of entry: BootEntry, reason: String, log: [String] = []) {
         release = entry.release
@@ -59,6 +61,7 @@ package struct BootFailure: Equatable, Sendable {
             .init("sequence", .integer(Int64(sequence))), .init("reason", .string(reason)),
         ]
         if !log.isEmpty { members.append(.init("log", .array(log.map(JSON.string)))) }
+        if !checks.isEmpty { members.append(.init("checks", .array(checks.map(JSON.string)))) }
         return Array((JSON.object(members).line + "\n").utf8)
     }
 
@@ -71,5 +74,6 @@ package struct BootFailure: Equatable, Sendable {
         self.sequence = Int(sequence)
         self.reason = reason
         log = json["log"]?.items?.compactMap(\.text) ?? []
+        checks = json["checks"]?.items?.compactMap(\.text) ?? []
     }
 }

@@ -8,6 +8,8 @@ package struct Diagnostic: Hashable, Sendable, Error, CustomStringConvertible {
     package var line: Int
     package var kind: Kind
     package var message: String
+    /// A key was ignored that resembles a known one.
+    package internal(set) var isMisspelledKey = false
 
     package init(_ kind: Kind, line: Int = 0, _ message: String) {
         self.line = line
@@ -35,11 +37,4 @@ package func quoted(_ value: String) -> String {
     let text = value.contains("://") ? URLText.redacted(value) : value
     let shown = text.unicodeScalars.prefix(Limits.quotedValue)
     return "'\(Substring(shown))\(shown.endIndex < text.endIndex ? "…" : "")'"
-}
-
-extension Diagnostic {
-    /// A key was ignored that resembles a known one.
-    package var isMisspelledKey: Bool {
-        message.hasPrefix("unknown key ") && message.contains("did you mean")
-    }
 }

@@ -56,9 +56,8 @@ extension CloudConfig.File {
             return (line, "\(path):\(fault.line): \(fault.message)")
         }
         // Only a list can repeat a key, and the fault would name a line of the generated file.
-        if let repeated = fault.message.firstRange(of: " is already set in line ") {
-            let key = fault.message[..<repeated.lowerBound]
-            return (contentLines[index], "\(key) takes one value, not a list")
+        if let key = fault.repeatedKey {
+            return (contentLines[index], "'\(key)' takes one value, not a list")
         }
         let keys = content.split(separator: 0x0A).map { $0.prefix { $0 != 0x20 } }
         let isInBrackets = [index - 1, index + 1].contains {

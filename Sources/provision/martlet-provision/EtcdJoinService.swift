@@ -153,9 +153,7 @@ final class EtcdJoinService: Service {
                 switch result {
                 case .success, .failure(.refused): probes[host] = .answered
                 case .failure(let failure):
-                    probes[host] =
-                        failure.message.contains(LoopFailure.Reason.refused.description)
-                        ? .refused : .silent
+                    probes[host] = failure.isConnectionRefused ? .refused : .silent
                 }
                 if probes.count == others.count {
                     self?.perform(bootstrap.decide(probes), bootstrap)

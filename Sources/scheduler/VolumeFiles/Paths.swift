@@ -25,7 +25,10 @@ enum Paths {
     static func attempt<Value>(_ verb: String, _ path: String, _ body: () throws -> Value) throws
         -> Value
     {
-        do { return try body() } catch { throw VolumeFailure("cannot \(verb) '\(path)': \(error)") }
+        do { return try body() } catch {
+            throw VolumeFailure(
+                "cannot \(verb) '\(path)': \(error)", lacksSpace: VolumeFailure(error).lacksSpace)
+        }
     }
 
     static func open(_ path: String) throws -> FileDescriptor {
@@ -77,6 +80,7 @@ enum Paths {
         guard bytes > free - min(free, reserve) else { return }
         throw VolumeFailure(
             "'\(ThisMachine.name)' has too little space: the copy needs \(bytes / 1_000_000 + 1) MB more, "
-                + "\(free / 1_000_000) MB are free, and \(reserve / 1_000_000) MB are reserved")
+                + "\(free / 1_000_000) MB are free, and \(reserve / 1_000_000) MB are reserved",
+            lacksSpace: true)
     }
 }

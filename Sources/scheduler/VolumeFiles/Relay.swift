@@ -51,7 +51,10 @@ final class Relay {
         _ = loop.run(for: .seconds(5)) { output?.buffered == 0 }
         switch outcome! {
         case .success(let response) where response.code == 0: return
-        case .success: throw VolumeFailure("the receiver on '\(task.peer)' has failed")
+        case .success(let response):
+            lseek(preamble.raw, 0, SEEK_END)
+            try? preamble.writeAll([UInt8(clamping: response.code)])
+            throw VolumeFailure("the receiver on '\(task.peer)' has failed")
         case .failure(let failure):
             throw VolumeFailure("cannot send to '\(task.peer)': \(failure.message)")
         }

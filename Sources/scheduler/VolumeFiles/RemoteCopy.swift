@@ -61,6 +61,7 @@ struct RemoteCopy {
     }
 
     /// `body` gets the command of a `Relay`, which inherits the task and the two frames as a file.
+    /// The relay appends the exit code of a receiver that fails, which rsync does not always pass on.
     private func call<Value>(
         _ request: String, _ payload: [UInt8], _ body: ([String]) throws -> Value
     ) throws -> Value {
@@ -72,11 +73,18 @@ struct RemoteCopy {
         ] {
             try Frames.write(frame, to: file)
         }
+        let end = lseek(file.raw, 0, SEEK_CUR)
         lseek(file.raw, 0, SEEK_SET)
         _ = fcntl(file.raw, F_SETFD, 0)
-        return try body([
-            SchedulerPrograms.own, "volume", "connect", "\(file.raw)",
-        ])
+        do {
+            return try body([SchedulerPrograms.own, "volume", "connect", "\(file.raw)"])
+        } catch {
+            lseek(file.raw, end, SEEK_SET)
+            guard (try? file.read(limit: 1)) == [UInt8(VolumeFailure.noSpaceCode)] else {
+                throw error
+            }
+            throw VolumeFailure("\(error)", lacksSpace: true)
+        }
     }
 }
 

@@ -68,13 +68,14 @@ final class Tool {
     func finish(accepting codes: [Int32] = [0]) throws {
         let code = wait()
         let lines = messages
+        // rsync and tar have no exit code for a full disk, so this is strerror(3) in the C locale.
         let full = lines.first { $0.contains("No space left") || $0.contains("quota exceeded") }
         guard !codes.contains(code) || full != nil else { return }
         let own = lines.first { $0.hasPrefix(VolumeFailure.prefix) }?.dropFirst(
             VolumeFailure.prefix.count)
         let text =
             (full ?? own ?? lines.first).map(String.init) ?? "'\(name)' failed without a message"
-        throw VolumeFailure(text, isPermanent: full != nil || text.contains(" space"))
+        throw VolumeFailure(text, isPermanent: full != nil)
     }
 
     private static func pipe() throws -> (read: FileDescriptor, write: FileDescriptor) {

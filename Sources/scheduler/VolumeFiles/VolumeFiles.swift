@@ -53,7 +53,7 @@ package enum VolumeHelper {
         } catch {
             let line = "\(VolumeFailure.prefix)\(VolumeFailure(error))\n"
             try? FileDescriptor(borrowing: 2).writeAll(Array(line.utf8))
-            return 1
+            return VolumeFailure(error).lacksSpace ? VolumeFailure.noSpaceCode : 1
         }
     }
 
@@ -113,14 +113,21 @@ package enum VolumeHelper {
 struct VolumeFailure: Error, CustomStringConvertible {
     /// It marks our own messages among those of rsync.
     static let prefix = "martlet: "
+    /// The exit code for `lacksSpace`: EX_CANTCREAT of sysexits.h.
+    static let noSpaceCode: Int32 = 73
 
     let description: String
     /// Another attempt would fail too.
     let isPermanent: Bool
+    let lacksSpace: Bool
 
-    init(_ description: String, isPermanent: Bool = true) {
+    init(_ description: String, isPermanent: Bool = true, lacksSpace: Bool = false) {
         (self.description, self.isPermanent) = (description, isPermanent)
+        self.lacksSpace = lacksSpace
     }
 
-    init(_ error: any Error) { self = error as? VolumeFailure ?? VolumeFailure("\(error)") }
+    init(_ error: any Error) {
+        let isFull = [FileError.system(ENOSPC), .system(EDQUOT)].contains(error as? FileError)
+        self = error as? VolumeFailure ?? VolumeFailure("\(error)", lacksSpace: isFull)
+    }
 }

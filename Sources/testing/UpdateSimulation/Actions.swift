@@ -77,7 +77,7 @@ extension SimulatedUpdater {
         case .survey: return .surveyed(environment.survey(for: name))
         case .requestLock(let record): environment.requestLock(record, for: name)
         case .releaseLock: environment.releaseLock(of: name)
-        case .checkHealth: return isHealthy ? .done : .failed("broken")
+        case .checkHealth: return isHealthy ? .done : .unhealthy("broken", checks: [])
         case .reboot:
             environment.willReboot(name)
             powerOff()

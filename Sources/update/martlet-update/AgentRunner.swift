@@ -165,7 +165,8 @@ final class AgentRunner {
         case .releaseLock: link!.releaseLock(then: done)
         case .checkHealth:
             health.run(baseline: agent.journal.baseline) {
-                done($0.isEmpty ? .done : .failed($0.joined(separator: "; ")))
+                let text = $0.map(\.text).joined(separator: "; ")
+                done($0.isEmpty ? .done : .unhealthy(text, checks: $0.map(\.check)))
             }
         case .reboot(movesLeader: false): reboot { done(.init($0)) }
         case .reboot(movesLeader: true):
@@ -184,7 +185,7 @@ final class AgentRunner {
                 return done(outcome)
             }
             health.run(baseline: []) {
-                survey.failures = $0
+                survey.failures = $0.map(\.text)
                 done(.surveyed(survey))
             }
         }

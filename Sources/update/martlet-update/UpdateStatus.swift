@@ -19,7 +19,7 @@ extension Updater {
 
     private var activity: (name: String, detail: String) {
         if isRebooting { return ("rebooting", "") }
-        if let upload = activeUpload { return ("installing", upload.progress) }
+        if let upload = activeUpload { return ("installing", "installing \(upload.progress)") }
         guard let trial else { return agentActivity }
         let failures = trial.failures.joined(separator: "; ")
         guard trial.isOverdue, !table.canRevertTrial else { return ("verifying-boot", failures) }

@@ -107,10 +107,12 @@ struct Reader {
         guard !unsupported.contains(normal) else {
             return warning(entry.line, "'\(entry.key)'\(place) is not supported and is ignored")
         }
-        let hint =
-            Reader.locations[normal].map { "; it belongs \($0)" }
-            ?? Suggestion.question(normal.lowercased(), among: keys + unsupported)
-        warning(entry.line, "unknown key \(Reader.quotedKey(entry.key))\(place) is ignored\(hint)")
+        let location = Reader.locations[normal].map { "; it belongs \($0)" }
+        let hint = location ?? Suggestion.question(normal.lowercased(), among: keys + unsupported)
+        let message = "unknown key \(Reader.quotedKey(entry.key))\(place) is ignored\(hint)"
+        var diagnostic = Diagnostic(.warning, line: entry.line, message)
+        diagnostic.isMisspelledKey = location == nil && !hint.isEmpty
+        report(diagnostic)
     }
 
     static func normalized(_ key: String) -> String {

@@ -197,12 +197,10 @@ struct UserData {
     /// An unquoted secret that starts with `*` or `!` is read as an alias or a tag, which the YAML
     /// reader would quote.
     private static func describe(_ fault: YAML.Fault) -> String {
-        if fault.message.hasPrefix("'*") {
-            return "unknown alias; quote a value that starts with '*'"
+        switch fault.kind {
+        case .unknownAlias: "unknown alias; quote a value that starts with '*'"
+        case .unknownTag: "unknown tag; quote a value that starts with '!'"
+        case .other: fault.message
         }
-        if fault.message.hasPrefix("the tag") {
-            return "unknown tag; quote a value that starts with '!'"
-        }
-        return fault.message
     }
 }

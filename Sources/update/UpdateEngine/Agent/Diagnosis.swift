@@ -17,17 +17,13 @@ extension UpdateAgent {
     }
 
     mutating func finishDiagnosis(_ outcome: Outcome, _ view: MachineView) {
-        guard case .failed(let failures) = outcome, let end = diagnosisEnd else {
+        guard case .unhealthy(let failures, let checks) = outcome, let end = diagnosisEnd else {
             diagnosisEnd = nil
             return
         }
         guard view.now >= end else { return wait(progress, view) }
         diagnosisEnd = nil
-        // A failure begins with the daemon or unit that was checked, or with "its peers".
-        let checks = failures.split(separator: "; ").map { $0.prefix { $0 != " " } + " " }
-        let reason = journal.failure?.reason ?? ""
-        guard checks.contains(where: { reason.contains(": " + $0) || reason.contains("; " + $0) })
-        else { return }
+        guard view.bootFailure?.checks.contains(where: checks.contains) == true else { return }
         journal.failure?.machineFault = true
         journal.note(
             "version \(view.table.runningRelease) is unhealthy too: \(failures.prefix(Limits.reason))",

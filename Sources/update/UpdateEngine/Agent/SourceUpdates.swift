@@ -75,7 +75,7 @@ extension UpdateAgent {
             offer = []
             noteCheck(
                 "no update" + (reason.isEmpty ? "" : ": \(reason.prefix(Limits.reason))"), view)
-        case .done, .surveyed: preconditionFailure("a check has an answer")
+        case .done, .surveyed, .unhealthy: preconditionFailure("a check has an answer")
         }
         dropWithdrawnOffer(view)
         if offer.first?.version != journal.failure?.version || offer.isEmpty { sourceFailures = 0 }

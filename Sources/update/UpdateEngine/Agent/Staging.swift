@@ -59,7 +59,7 @@ extension UpdateAgent {
             wait("waiting to download version \(candidate.version): \(reason)", view)
         case .unavailable(let reason), .failed(let reason):
             giveUp(candidate, reason, .downloadFailed, view)
-        case .done, .offered, .inProgress, .noUpdate, .surveyed:
+        case .done, .offered, .inProgress, .noUpdate, .surveyed, .unhealthy:
             let kind = candidate.baseVersion.isEmpty ? "" : "the delta to "
             journal.note("downloaded \(kind)version \(candidate.version)", at: view.time)
             report(.downloadFinished, of: candidate.version, for: origin)

@@ -36,6 +36,8 @@ package struct UpdateAgent: Sendable {
         case inProgress([Candidate])
         case noUpdate(reason: String)
         case surveyed(RebootSurvey)
+        /// Of a round of health checks, with the names of those that failed.
+        case unhealthy(String, checks: [String])
         /// The network or another machine failed, and may recover.
         case unavailable(String)
         case failed(String)
@@ -141,7 +143,7 @@ package struct UpdateAgent: Sendable {
         case (.download(let candidate, _), _): finishDownload(candidate, outcome, view)
         case (.install(let bundle, _), _): finishInstall(bundle, outcome, view)
         case (.checkHealth, _) where diagnosisEnd != nil: finishDiagnosis(outcome, view)
-        case (.checkHealth, .failed(let reason)): wait("not healthy yet: \(reason)", view)
+        case (_, .unhealthy(let reason, _)): wait("not healthy yet: \(reason)", view)
         case (_, .failed(let reason)), (_, .unavailable(let reason)):
             if case .reboot = action { journal.rebootedFrom = "" }
             wait("waiting: \(reason)", view)

@@ -5,8 +5,8 @@ import EventLoop
 
 /// Runs the health checks of an unconfirmed boot, and performs the verdicts of `BootGate`.
 final class TrialBoot {
-    /// Runs one round of checks, and passes on a line for each failure.
-    typealias Round = (@escaping ([String]) -> Void) -> Void
+    /// Runs one round of checks, and passes on the failures.
+    typealias Round = (@escaping ([HealthRound.Failure]) -> Void) -> Void
 
     private let loop: Loop
     private let log: Log
@@ -42,15 +42,17 @@ final class TrialBoot {
         return now
     }
 
-    private func decide(_ failures: [String]) {
-        self.failures = failures
+    private func decide(_ round: [HealthRound.Failure]) {
+        failures = round.map(\.text)
         let hasFallback = disk.snapshot.table.canRevertTrial
         switch gate.step(failures: failures, hasFallback: hasFallback, at: loop.now) {
         case .wait: timer?.start(after: Limits.healthInterval)
         case .confirm: confirm()
         case .fallBack(let reason):
             log.error("\(reason); falling back")
-            BootLog.read(previous: false, on: loop) { self.fallBack(reason, lines: $0) }
+            BootLog.read(previous: false, on: loop) {
+                self.fallBack(reason, checks: round.map(\.check), lines: $0)
+            }
         case .stay(let reason):
             log.error("\(reason); not rebooting, because the other slot has no good release")
             timer?.start(after: Limits.healthInterval)
@@ -72,11 +74,13 @@ final class TrialBoot {
     }
 
     /// If the entry cannot be renamed, the reboot still uses up a try.
-    private func fallBack(_ reason: String, lines: [String]) {
+    private func fallBack(_ reason: String, checks: [String], lines: [String]) {
         disk.run { state throws(UpdateError) in
             let table = try state.disk.table()
+            var failure = BootFailure(in: table, reason: reason, log: lines)
+            failure?.checks = checks
             // The reason is optional: a full state partition must not prevent the fallback.
-            try? state.disk.record(BootFailure(in: table, reason: reason, log: lines))
+            try? state.disk.record(failure)
             try state.disk.perform(table.planMarkBad())
         } then: { [self] result in
             if case .failure(let error) = result {
