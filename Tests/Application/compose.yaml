@@ -40,6 +40,24 @@ services:
     x-martlet:
       schedule: "*-*-* 03:00:00"
 
+  # Two copies would send each invoice twice.
+  invoices:
+    build: {context: images, target: db}
+    command: /app/record-run invoices 1
+    restart: always
+    secrets: [db-password]
+    depends_on:
+      db: {condition: service_healthy}
+
+  # It stands for an import of first data, which must not be repeated.
+  seed:
+    build: {context: images, target: db}
+    command: /app/record-run seed
+    restart: "no"
+    secrets: [db-password]
+    depends_on:
+      db: {condition: service_healthy}
+
 volumes:
   pgdata:
 

@@ -1,4 +1,4 @@
-"""The client's record of its requests: a file with a line of JSON for each."""
+"""The client's requests, in a file with a line of JSON for each, and the runs of the singleton and the one-off."""
 
 import collections
 import dataclasses
@@ -6,6 +6,8 @@ import itertools
 import json
 import pathlib
 import time
+
+SINGLETON, ONE_OFF = "invoices", "seed"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -21,6 +23,40 @@ class Entry:
 
 
 @dataclasses.dataclass(frozen=True)
+class Run:
+    id: str
+    service: str
+    # When the database first and last heard from it, in seconds since 1970.
+    began: float
+    seen: float
+
+
+class Runs:
+    """It keeps each run that it has read, because a promotion or a restore may take one out of the database."""
+
+    def __init__(self, read):
+        self.read, self.known = read, {}
+        # How often an operator has asked for the one-off.
+        self.orders = 1
+        # The IDs of runs whose machine was cut off. Only Exclusive= would have stopped them.
+        self.cut_off = set()
+
+    def of(self, service):
+        """Oldest first."""
+        for run in (Run(**row) for row in self.read()):
+            self.known[run.id] = max(run, self.known.get(run.id, run), key=lambda each: each.seen)
+        return sorted((run for run in self.known.values() if run.service == service), key=lambda run: run.began)
+
+    def repeats(self):
+        found = [
+            f"two copies ran at once: {earlier} and {later}"
+            for earlier, later in itertools.combinations(self.of(SINGLETON), 2)
+            if later.began < earlier.seen and earlier.id not in self.cut_off
+        ]
+        return found + [f"it ran again: {run}" for run in self.of(ONE_OFF)[self.orders :]]
+
+
+@dataclasses.dataclass(frozen=True)
 class Summary:
     """What the client saw in a span of time."""
 
@@ -31,6 +67,12 @@ class Summary:
     failures: collections.Counter
     # The longest time without an acknowledged row, in seconds.
     outage: float
+    # What has run twice, at any time.
+    repeats: list[str]
+
+    def check(self):
+        assert not self.missing, f"{len(self.missing)} acknowledged rows are missing, such as {self.missing[0]}"
+        assert not self.repeats, self.repeats
 
     def __str__(self):
         causes = "".join(f"\n    {count} × {error}" for error, count in self.failures.most_common())
@@ -43,6 +85,8 @@ class Ledger:
         self.path = pathlib.Path(path)
         # Acknowledged rows that a promotion or a restore was allowed to lose.
         self.written_off = set()
+        # Only the shop's Compose project has such services.
+        self.runs = Runs(list)
 
     def append(self, entry):
         """One write for each line, so that the lines of threads do not mix."""
@@ -74,4 +118,5 @@ class Ledger:
             missing=[entry.row for entry in acknowledged if entry.row not in stored],
             failures=collections.Counter(entry.error for entry in entries if entry.error and entry.time >= since),
             outage=max(later - earlier for earlier, later in itertools.pairwise([since, *times, now])),
+            repeats=self.runs.repeats(),
         )

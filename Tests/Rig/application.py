@@ -23,7 +23,7 @@ from web_traffic import conditions
 
 SOURCE = ROOT / "Tests" / "Application"
 sys.path.insert(0, str(SOURCE))
-from ledger import Ledger  # noqa: E402
+from ledger import ONE_OFF, SINGLETON, Ledger  # noqa: E402
 
 LEDGER = Ledger(rig_folder() / "ledger.jsonl")
 SETTINGS = [f'registries: [{{host: "{REGISTRY}", insecure: true}}]']
@@ -106,11 +106,18 @@ def await_progress():
     until("rows are acknowledged through every machine", lambda: working() == addresses)
 
 
+def await_runs():
+    """Waits until the one-off has run, and the singleton is heard from. Returns the singleton's run."""
+    now = time.time()
+    until("the one-off has run", lambda: LEDGER.runs.of(ONE_OFF))
+    return until("the singleton runs", lambda: [run for run in LEDGER.runs.of(SINGLETON) if run.seen > now])[-1]
+
+
 def verify(title="in all", since=None, shop=UNITS):
-    """Prints and returns what the client has seen since then. Fails if any acknowledged row is missing."""
+    """Prints and returns what the client has seen since then. Fails if a row is missing, or something ran twice."""
     summary = LEDGER.compare(lambda: shop.fetch("/rows"), since)
     print(f"{title}: {summary}", flush=True)
-    assert not summary.missing, f"{len(summary.missing)} acknowledged rows are missing, such as {summary.missing[0]}"
+    summary.check()
     return summary
 
 

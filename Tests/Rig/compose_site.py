@@ -15,7 +15,7 @@ import sys
 import time
 
 import acme
-from application import LEDGER, RECOVERY_LIMIT, SOURCE, Deployment, machines
+from application import LEDGER, RECOVERY_LIMIT, SOURCE, Deployment, await_runs, machines
 from image_archives import builder_environment
 from nodes import rig, until
 from releases import FOLDER, bundle, cluster, martlet, query
@@ -56,13 +56,13 @@ def await_rows(addresses):
 
 @contextlib.contextmanager
 def serving(title, may_fail=False, without=None):
-    """No acknowledged row may be lost in the block, and no request may fail unless that is allowed."""
+    """The ledger's check must pass after the block, and no request may fail unless that is allowed."""
     began = time.monotonic()
     yield
     await_rows(address for name, address in machines().items() if name != without)
     summary = LEDGER.compare(lambda: json.loads(get("/rows")), began)
     print(f"{title}: {summary}", flush=True)
-    assert not summary.missing, f"{len(summary.missing)} acknowledged rows are missing"
+    summary.check()
     assert may_fail or not summary.failures, summary.failures
 
 
@@ -84,12 +84,14 @@ class Site:
     # A file of the web tier's image, with the greeting that the front page shows.
     code: str
     greeting: str
+    # Whether it answers /runs.
+    has_runs: bool = False
 
-    def boot(self, settings=()):
+    def boot(self, settings=(), members=3, workers=1):
         shutil.copytree(self.source, PROJECT, ignore=shutil.ignore_patterns("base", "__pycache__"))
         subprocess.run([self.source / "prepare", PROJECT], check=True)
         (PROJECT / ".env").write_text(f"DOMAIN={DOMAIN}\n")
-        cluster(3, workers=1, settings=settings)
+        cluster(members, workers, settings)
         os.environ.update(builder_environment())
         acme.start()
 
@@ -102,6 +104,9 @@ class Site:
         client = [SOURCE / "client.py", "--domain", DOMAIN, "--ca", acme.ROOT, LEDGER.path]
         rig("spawn", sys.executable, *map(str, client), *machines().values())
         await_rows(machines().values())
+        if self.has_runs:
+            LEDGER.runs.read = lambda: json.loads(get("/runs"))
+            await_runs()
         return done
 
     def deploy_new_version(self):
@@ -156,18 +161,19 @@ class Site:
         self.await_health()
 
     def await_health(self):
-        good = {"healthy", "scheduled", "succeeded"}
+        good = {"healthy", "scheduled", "succeeded", "exited"}
         until("the services are healthy", lambda: {row["state"] for row in services().values()} <= good)
 
 
 def await_shop():
     def is_complete():
-        healthy = {name: row["healthy"] for name, row in services().items() if name != "report"}
-        return healthy == {"db": 1, "cache": 1, "web": 3}
+        healthy = {name: row["healthy"] for name, row in services().items() if name not in ("report", "seed")}
+        return healthy == {"db": 1, "cache": 1, "web": 3, "invoices": 1}
 
     until("every replica is healthy", is_complete, RECOVERY_LIMIT)
+    await_runs()
 
 
 # The sample application, for the steps above and for those of application_faults.py.
-SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop")
+SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop", has_runs=True)
 DEPLOYED = Deployment("shop:", "shop_pgdata", "localhost/shop-web", [], lambda path: json.loads(get(path)), await_shop)

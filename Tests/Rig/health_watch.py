@@ -25,10 +25,15 @@ def start_receiver():
 
 
 @functools.cache
-def start():
-    """Sets the webhook, and returns a browser that shows the overview."""
+def set_webhook():
     start_receiver()
     until("the webhook works", lambda: martlet("webhook", "set", URL, code=None).returncode == 0)
+
+
+@functools.cache
+def start():
+    """Sets the webhook, and returns a browser that shows the overview."""
+    set_webhook()
     rig("spawn", "env", f"HOME={FOLDER}", *command("dashboard", "--no-browser")[2:])
     log = rig_folder() / "spawn.log"
     link = until("there is a link", lambda: next((w for w in log.read_text().split() if "#ticket=" in w), None))

@@ -1,4 +1,4 @@
-"""The main promises, on one cluster: the sample application from its Compose file to its return from a backup.
+"""The main promises, on one cluster: the sample application from its Compose file to a restore and automatic updates.
 
 A client adds rows throughout, and each step compares its ledger with the database. The steps run in order.
 Those that are marked @thorough run only with MARTLET_ALL=1, which `compose/check --all` sets.
@@ -10,6 +10,7 @@ import json
 import os
 import subprocess
 import threading
+import time
 
 import acme
 import application
@@ -17,6 +18,8 @@ import application_faults
 import data_faults
 import health_faults
 import health_watch
+import unattended
+import volume_copies
 from application import LEDGER, machines
 from application_faults import database_machine
 from compose_site import DEPLOYED, DOMAIN, FILE, SHOP, compose, edited, services, serving
@@ -68,8 +71,10 @@ def slow_requests():
 def test_one_command_makes_it_an_https_site():
     progress = SHOP.deploy().stderr
     assert progress.index("db: healthy") < progress.index("web: starting"), progress
-    assert "'cache', 'web' is lost at each restart" in progress, progress
-    assert {name: row["healthy"] for name, row in services().items()} == {"db": 1, "cache": 1, "web": 3, "report": 0}
+    assert "'cache', 'invoices', 'seed', 'web' is lost at each restart" in progress, progress
+    healthy = {name: row["healthy"] for name, row in services().items() if name != "seed"}
+    assert healthy == {"db": 1, "cache": 1, "web": 3, "invoices": 1, "report": 0}, healthy
+    until("the one-off has ended", lambda: "exited (0)" in compose("ps").stdout)
     until("rows reach the cache", lambda: any(entry.used_cache for entry in LEDGER.entries()))
 
 
@@ -162,16 +167,6 @@ def test_a_drain_of_the_databases_machine():
     application_faults.drain(database_machine(DEPLOYED), DEPLOYED)
 
 
-def test_a_release_that_breaks_the_application_stops_at_the_canary():
-    application_faults.roll_out_broken_release(WORKER, DEPLOYED)
-
-
-@thorough
-def test_the_same_release_reaches_the_databases_machine_without_the_fault():
-    with health_watch.no_errors():
-        application_faults.roll_out([database_machine(DEPLOYED)], DEPLOYED)
-
-
 @thorough
 def test_faults_of_applications_are_reported():
     serve_registry()
@@ -194,6 +189,17 @@ def test_a_promotion_is_fenced():
 
 def test_the_site_returns_from_its_backups_after_all_members_are_lost():
     data_faults.lose_all_members()
+
+
+def test_a_good_release_is_taken_without_a_command():
+    """To save time, only the machines of the database and of its standby copy follow the source."""
+    standby = volume_copies.next_standby(DEPLOYED.volume, after=time.time())
+    unattended.take_good_release([database_machine(DEPLOYED), standby["machine"]])
+
+
+def test_a_release_that_breaks_the_database_goes_back_without_a_command():
+    """It leaves a warning, so the steps that require a cluster without problems come first."""
+    unattended.refuse_bad_release()
 
 
 @thorough

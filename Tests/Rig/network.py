@@ -10,9 +10,11 @@ from container_images import PROBE, REGISTRY, fetch, push, save
 from image_nodes import destructive, main, node, rig, slow, until
 from network_checks import (
     DAEMON,
+    await_datagrams,
     await_health,
     await_page,
     capture,
+    datagrams,
     failed_step,
     from_outside,
     get,
@@ -172,6 +174,22 @@ def test_an_imported_service_has_all_its_ports_at_one_address():
     for url in ("api:90", "api.staging.svc.cluster.local:91", "pod-1.api:8080"):
         await_page("n2", "staging_db", url, instance("staging_api")["container_address"])
     martlet("unit", "destroy", "--yes", "--no-block", "staging:pod@")
+
+
+def test_udp_flows_follow_their_service():
+    """One flow goes to a port that is not declared. The other begins before its port is published."""
+    martlet("unit", "start", server("sink", "old", "n2"))
+    await_page("n1", "app", "sink", "old")
+    with datagrams("n2", "10.99.0.1", 1514):
+        await_datagrams("n1")
+        with datagrams("n1", query("service", "show", "sink")["address"], 8125):
+            await_datagrams("n2", "sink")
+            martlet("unit", "destroy", "--yes", "sink")
+            martlet("unit", "start", server("sink", "new", "n1"))
+            await_datagrams("n1", "sink")
+        martlet("unit", "start", server("intake", "intake", "n1", "[X-Martlet]\nPublic=1514/udp"))
+        await_datagrams("n1", "intake")
+    martlet("unit", "destroy", "--yes", "sink", "intake")
 
 
 def test_a_connection_survives_the_restart_of_every_daemon():

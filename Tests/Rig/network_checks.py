@@ -88,6 +88,29 @@ def rule(machine, hook, text):
 
 
 @contextlib.contextmanager
+def datagrams(machine, address, port):
+    """The machine keeps sending from one socket, as a StatsD client does."""
+    script = f"exec 3>/dev/udp/{address}/{port}; while sleep 0.1; do echo >&3; done 2>/dev/null"
+    node(machine, "systemd-run", "--collect", "--unit=datagrams", "bash", "-c", script)
+    try:
+        yield
+    finally:
+        node(machine, "systemctl", "stop", "datagrams")
+
+
+def await_datagrams(machine, container=None):
+    """Nothing listens for them, so the kernel counts them as NoPorts: in the container, or else on the machine."""
+
+    def count():
+        inside = ["podman", "exec", container] if container else []
+        text = node(machine, *inside, "cat", "/proc/net/snmp").stdout
+        return int(re.search(r"^Udp: \d+ (\d+)", text, re.MULTILINE)[1])
+
+    before = count()
+    until(f"datagrams reach {container or 'the host'} on {machine}", lambda: count() >= before + 5, 30)
+
+
+@contextlib.contextmanager
 def capture(expression):
     """Yields a file that has the matching packets of the rig's bridges afterwards."""
     path = FOLDER / "capture.pcap"

@@ -2,8 +2,11 @@
 
 import json
 
-from compose_site import FILE, SHOP, compose, edited, get, serving
+from application import LEDGER
+from application_faults import database_machine, roll_out_broken_release
+from compose_site import DEPLOYED, FILE, SHOP, compose, edited, get, serving
 from dashboard_pages import browser, picture, serve
+from data_faults import move
 from image_nodes import main, node, until
 from releases import martlet, query
 
@@ -27,6 +30,12 @@ def test_a_deployment_outlives_its_command_and_the_schedulers():
     assert [compose("exec", "--index", index, "web", "sh", "-c", "echo $A").stdout for index in "123"] == ["b\n"] * 3
 
 
+def test_a_release_that_breaks_the_web_tier_stops_at_the_canary():
+    if database_machine(DEPLOYED) == "n4":
+        move("n3")
+    roll_out_broken_release("n4", DEPLOYED)
+
+
 def test_an_os_rollout_as_the_dashboard_shows_it():
     browser().open(serve())
     SHOP.roll_out()
@@ -39,6 +48,7 @@ def test_the_data_outlives_the_project():
     with serving("down and up", may_fail=True):
         assert "kept 'shop_pgdata'" in compose("down").stdout
         assert json.loads(martlet("unit", "list", "--json").stdout) == []
+        LEDGER.runs.orders += 1
         compose("up")
     assert get("/rows") != "[]"
 

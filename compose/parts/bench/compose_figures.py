@@ -60,6 +60,8 @@ def write(node: str, path: str, text: str) -> None:
 def sample_project() -> Project:
     project: Project = yaml.safe_load((APPLICATION / "compose.yaml").read_text())
     services = project["services"]
+    # These two only serve the tests' ledger.
+    del services["invoices"], services["seed"]
     for service in services.values():
         service["image"] = f"{REGISTRY}/shop/{service.pop('build')['target']}:1"
     for name, constraint in (("db", "node.hostname == n1"), ("cache", "node.labels.cache == yes")):

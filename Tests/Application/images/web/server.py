@@ -5,6 +5,7 @@ POST /rows/ID   201 once the row is committed, with the cache's count of visits 
 POST /payment   200 after a query of four seconds
 GET /rows       the IDs of all rows
 GET /reports    the number of rows that each run of the nightly job counted
+GET /runs       the runs of the services `invoices` and `seed`
 GET /healthz    200, also without the database
 """
 
@@ -19,7 +20,11 @@ import database
 import psycopg2
 
 GREETING = "Hello from the shop"
-QUERIES = {"/rows": "SELECT id FROM rows", "/reports": "SELECT rows FROM reports ORDER BY number"}
+QUERIES = {
+    "/rows": "SELECT id FROM rows",
+    "/reports": "SELECT rows FROM reports ORDER BY number",
+    "/runs": "SELECT to_json(runs) FROM runs",
+}
 
 
 def count_visit():
