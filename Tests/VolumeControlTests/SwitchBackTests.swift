@@ -27,7 +27,7 @@ import Wire
         controller.reboots.volumeWaits = bench.view.volumeTransfers.rebootWaits
         controller.reboots.cancellations = bench.view.volumeTransfers.rebootCancellations
         var record = request
-        for now in [Instant.zero, .zero + .seconds(60)] {
+        for now in [Instant.zero, Instant.zero + .seconds(60)] {
             for case .noteReboot(_, let note) in controller.plan(at: now, clock: 1) {
                 record = RebootRecord(note)
             }
@@ -38,7 +38,7 @@ import Wire
 
     private func failSwitch() {
         bench.run(until: .starting)
-        bench.run(400, until: .requested)
+        bench.run(70, until: .requested)
         bench.apply(.reboot(of: "m1", answer(to: lock)))
     }
 
@@ -63,6 +63,16 @@ import Wire
         failSwitch()
         let later = answer(to: RebootRecord(asked: 8, drainSeconds: 1))
         #expect(later.granted == 0 && later.calledOff.isEmpty)
+    }
+
+    @Test func aDatabaseThatExitsWithoutAnErrorHasFailedToo() {
+        bench.run(until: .starting)
+        for _ in 0..<70 where bench.last?.phase == .starting {
+            bench.apply(
+                .report(of: "db.service", on: "m2", UnitReport(active: "inactive", ended: true)))
+            bench.run(1)
+        }
+        #expect(bench.last?.plannedSwitch?.fault == "'db.service' is exited")
     }
 
     @Test func itGoesBackOnlyOnce() {

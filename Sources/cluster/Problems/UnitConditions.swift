@@ -1,6 +1,6 @@
 package import ClusterModel
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 /// Judges units by their reports and by the checks of their services.
 package struct UnitConditions {
@@ -37,6 +37,18 @@ package struct UnitConditions {
     func mayEnd(_ unit: String) -> Bool {
         var specs = SpecCache(view)
         return specs[unit].map { $0.spec.lifecycle.ending != .never } ?? false
+    }
+
+    /// Whether its file expects it to end, or to be skipped.
+    func runsToCompletion(_ unit: String) -> Bool {
+        let file = UnitFile(view.desiredState(of: unit)?.text ?? "")
+        return file.value("Service", "Type") == "oneshot"
+            || file.settings.contains { $0.key.hasPrefix("Condition") || $0.key == "ExecCondition" }
+    }
+
+    /// Whether the condition `exited` is no fault of this unit.
+    package func expectsExit(of unit: String, _ report: UnitReport) -> Bool {
+        report.remainsAfterExit || runsToCompletion(unit)
     }
 
     /// A failing one if there is any.

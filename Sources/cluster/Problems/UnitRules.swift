@@ -132,12 +132,12 @@ struct UnitRules {
                 since: report.since, after: isBeingUpdated(unit) ? nil : Limits.firstCheck)
         case .pulling:
             return found(.unitNeverHealthy, .warning, "has not started", since: 0, after: nil)
-        case .starting where !runsToCompletion(unit):
+        case .starting where !conditions.runsToCompletion(unit):
             // The report may be about an earlier run, so it does not say when this start began.
             let since = report.active == "activating" ? report.since : 0
             return found(
                 .unitNeverHealthy, .error, "has not started", since: since, after: Limits.unitStart)
-        case .exited where !runsToCompletion(unit) && !report.remainsAfterExit:
+        case .exited where !conditions.expectsExit(of: unit, report):
             return found(
                 .unitExited, .warning, "has exited, and is not restarted", since: report.since,
                 after: Limits.unitDown)
@@ -148,13 +148,6 @@ struct UnitRules {
     /// The deadline of a rolling update judges its instances, and a missed one stops it.
     private func isBeingUpdated(_ unit: String) -> Bool {
         view.rollingUpdates[view.owner(of: unit)]?.phase == .spreading
-    }
-
-    /// Whether its file expects it to end, or to be skipped.
-    private func runsToCompletion(_ unit: String) -> Bool {
-        let file = UnitFile(view.desiredState(of: unit)?.text ?? "")
-        return file.value("Service", "Type") == "oneshot"
-            || file.settings.contains { $0.key.hasPrefix("Condition") || $0.key == "ExecCondition" }
     }
 
     /// A unit that still runs waits for another machine, as it is expected to during a drain.

@@ -34,6 +34,10 @@ package struct ReadinessTerms: Equatable, Sendable {
     /// The units of a volume on the machine that has received it.
     package static let move = Self(steady: .seconds(5), deadline: .seconds(300))
 
+    /// The same ahead of a reboot, where they can go back to a machine on which they have worked.
+    package static let plannedSwitch = Self(
+        steady: move.steady, grace: .seconds(60), deadline: move.deadline)
+
     /// A unit that a command starts or restarts. systemd calls most units active as soon as their
     /// process exists, even if it exits at once.
     package static func command(restarts: Bool) -> Self { Self(steady: .seconds(restarts ? 3 : 0)) }

@@ -103,7 +103,7 @@ struct AutomaticOperations {
         let planned = PlannedSwitch(asked: lock.asked, wave: lock.wave)
         start(
             .move, group, obstacle.map { .refused($0) } ?? .machine(standby.machine),
-            planned: draft.unhealthyUnit(of: group) == nil ? planned : nil)
+            planned: draft.fault(of: group) == nil ? planned : nil)
     }
 
     private func promote(_ standby: VolumeCopy, of group: VolumeGroup, _ absence: Instant.Span) {

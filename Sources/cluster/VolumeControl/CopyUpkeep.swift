@@ -1,4 +1,5 @@
 internal import ClusterModel
+internal import Readiness
 internal import Volumes
 internal import Wire
 
@@ -65,7 +66,7 @@ struct CopyUpkeep {
         guard copy.role == .previous else {
             return group.standby == nil && !group.specs.isEmpty ? .discarded : .standby
         }
-        guard draft.doubt(about: group) == nil else { return .previous }
+        guard draft.verdict(on: group) == .passed else { return .previous }
         let hasStandby = draft.transfers.copies(of: group.data).contains { $0.role == .standby }
         if group.standby != nil, !hasStandby, copy.machine != group.machine { return .standby }
         return draft.view.runningUnits(of: group).isEmpty ? .previous : .discarded

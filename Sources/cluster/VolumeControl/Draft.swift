@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import Problems
+internal import Readiness
 internal import UnitFiles
 internal import Volumes
 internal import Wire
@@ -9,16 +10,27 @@ internal import Wire
 struct ConditionTimers {
     private var earlier: [String: Instant] = [:]
     private var current: [String: Instant] = [:]
+    private var earlierReadiness: [String: ReadinessTimer] = [:]
+    private var readiness: [String: ReadinessTimer] = [:]
 
     var next: ConditionTimers {
         var timers = ConditionTimers()
-        timers.earlier = current
+        (timers.earlier, timers.earlierReadiness) = (current, readiness)
         return timers
     }
 
     mutating func duration(of condition: String, at now: Instant) -> Instant.Span {
         current[condition] = earlier[condition] ?? now
         return now.since(earlier[condition] ?? now)
+    }
+
+    mutating func observe(
+        _ seen: ReadinessTimer.Observation, of subject: String, restarts: UInt64, at now: Instant
+    ) -> ReadinessTimer {
+        var timer = earlierReadiness[subject] ?? ReadinessTimer(.move, at: now)
+        timer.observe(seen, restarts: restarts, at: now)
+        readiness[subject] = timer
+        return timer
     }
 }
 
@@ -133,21 +145,22 @@ final class Draft {
         view.locations[unit]?.first { $0.machine == machine }
     }
 
-    /// Why the group does not work on its machine; nil once it has done so for a while.
-    func doubt(about group: VolumeGroup) -> String? {
-        if let fault = view.fault(of: group, health) { return fault }
-        let isProven = duration(of: "healthy \(group.data.id) \(group.machine)") >= Limits.proof
-        return isProven ? nil : "the units have only just started"
-    }
+    /// Nil if the group works on its machine at this moment.
+    func fault(of group: VolumeGroup) -> GroupFault? { view.fault(of: group, health) }
 
-    /// The first unit of the group that should work on its machine, and does not at this moment.
-    func unhealthyUnit(of group: VolumeGroup) -> String? {
-        view.runningUnits(of: group).first { unit in
-            let condition = location(of: unit, on: group.machine).map {
-                health.condition(of: unit, $0)
-            }
-            return condition != .healthy && condition != .exited
+    /// Whether the group has come up on its machine. The time for which it is held does not count.
+    func verdict(on group: VolumeGroup, under terms: ReadinessTerms = .move)
+        -> ReadinessTimer.Verdict
+    {
+        let isHeld = group.records.contains { !$0.movingTo.isEmpty }
+        let restarts = view.runningUnits(of: group).map {
+            UInt64(location(of: $0, on: group.machine)?.report?.automaticRestarts ?? 0)
         }
+        let timer = timers.observe(
+            isHeld ? .busy : fault(of: group)?.observation ?? .ready,
+            of: "\(group.data.id) \(group.machine)", restarts: restarts.reduce(0, +),
+            at: context.now)
+        return timer.verdict(at: context.now, under: terms)
     }
 
     /// Whether all of the group's units stop by themselves when their machine is cut off.

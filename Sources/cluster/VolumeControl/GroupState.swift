@@ -1,5 +1,6 @@
 package import ClusterModel
 internal import Problems
+internal import Readiness
 internal import UnitFiles
 package import Volumes
 internal import Wire
@@ -27,20 +28,38 @@ extension ClusterView {
         }
     }
 
-    /// Nil if all of those are healthy.
-    func fault(of group: VolumeGroup, _ health: UnitConditions) -> String? {
-        for unit in runningUnits(of: group) {
-            guard let location = locations[unit]?.first(where: { $0.machine == group.machine })
-            else {
-                return "'\(unit)' is pending" + (verdicts[unit].map { ": \($0.reason)" } ?? "")
-            }
-            let (condition, detail) = (
-                health.condition(of: unit, location), health.detail(of: unit, location)
-            )
-            guard condition == .healthy || condition == .exited else {
-                return "'\(unit)' is \(condition.rawValue)" + (detail.isEmpty ? "" : ": \(detail)")
-            }
-        }
-        return nil
+    /// Nil if all of those are healthy. One that fails comes before one that is starting.
+    func fault(of group: VolumeGroup, _ health: UnitConditions) -> GroupFault? {
+        let faults = runningUnits(of: group).compactMap { fault(of: $0, on: group.machine, health) }
+        return faults.first { $0.observation == .failing } ?? faults.first
     }
+
+    private func fault(of unit: String, on machine: String, _ health: UnitConditions) -> GroupFault?
+    {
+        guard let location = locations[unit]?.first(where: { $0.machine == machine }) else {
+            let reason = verdicts[unit].map { ": \($0.reason)" } ?? ""
+            return GroupFault(unit: unit, observation: .starting, state: "pending" + reason)
+        }
+        let condition = health.condition(of: unit, location)
+        guard condition != .healthy else { return nil }
+        if condition == .exited, let report = location.report, health.expectsExit(of: unit, report)
+        {
+            return nil
+        }
+        let detail = health.detail(of: unit, location)
+        return GroupFault(
+            unit: unit,
+            observation: [.crashLoop, .failed, .unhealthy, .exited].contains(condition)
+                ? .failing : .starting,
+            state: condition.rawValue + (detail.isEmpty ? "" : ": \(detail)"))
+    }
+}
+
+/// A unit that keeps a group of volumes from being healthy.
+struct GroupFault: CustomStringConvertible {
+    let unit: String
+    let observation: ReadinessTimer.Observation
+    let state: String
+
+    var description: String { "'\(unit)' is \(state)" }
 }

@@ -8,9 +8,8 @@ enum Limits {
     /// How long an operation waits for a machine to be online, and to take up a task.
     static let machine = Instant.Span.seconds(120)
     static let silence = Instant.Span.seconds(30)
-    /// How long units may take to stop or to be healthy, and how long they must then stay so.
+    /// How long units may take to stop.
     static let units = Instant.Span.seconds(300)
-    static let proof = Instant.Span.seconds(5)
     /// After a longer gap between two steps, no condition is known to have lasted.
     static let gap = Instant.Span.seconds(15)
     /// How long the record of a finished operation is kept.

@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import Placement
+internal import Readiness
 internal import UnitFiles
 internal import Volumes
 internal import Wire
@@ -225,11 +226,13 @@ struct OperationSteps {
             return draft.enter(
                 .failed, operation, reason: "the data has left '\(operation.target)' again")
         }
-        guard let doubt = draft.doubt(about: group) else { return draft.enter(.done, operation) }
-        guard draft.duration(of: operation) >= Limits.units else {
-            return draft.change(operation) { $0.reason = String(doubt.prefix(Limits.reason)) }
+        let doubt = draft.fault(of: group)?.description ?? "the units have only just started"
+        let canGoBack = operation.plannedSwitch?.goesBack == false
+        switch draft.verdict(on: group, under: canGoBack ? .plannedSwitch : .move) {
+        case .passed: draft.enter(.done, operation)
+        case .waiting: draft.change(operation) { $0.reason = String(doubt.prefix(Limits.reason)) }
+        case .failed: failStart(operation, of: group, doubt)
         }
-        failStart(operation, of: group, doubt)
     }
 
     // MARK: Failures

@@ -14,7 +14,7 @@ extension OperationSteps {
         if group.isOnline(draft.view.machines) {
             // A unit that keeps crashing may look healthy at this moment.
             planned.unit =
-                draft.unhealthyUnit(of: group) ?? draft.view.runningUnits(of: group).first ?? ""
+                draft.fault(of: group)?.unit ?? draft.view.runningUnits(of: group).first ?? ""
         }
         draft.enter(
             .failed, operation, reason: "the data goes back to '\(operation.source)', as \(fault)")

@@ -16,7 +16,7 @@
 /// - A planned switch that breaks its units is undone by a second move, which loses no write.
 /// - A restored store continues nothing.
 ///
-/// Imports: `Problems`, `Records`, `Placement`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`, `Base`.
+/// Imports: `Problems`, `Readiness`, `Records`, `Placement`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
 package import Base
 package import ClusterModel
