@@ -7,7 +7,7 @@ import time
 from container_images import layer, save
 from image_nodes import add, main, needs, node, reboot, rig, slow, until, up
 from nodes import RIG, throughout
-from releases import FOLDER, MARTLET, cluster, martlet, query, sh, small_bundle
+from releases import FOLDER, MARTLET, cluster, martlet, query, sh, small_bundle, problem_kinds
 from secure_cluster import join_status, journal, show
 
 CONTAINER = """\
@@ -36,7 +36,7 @@ def machines():
 
 
 def await_health():
-    until("the cluster has no problem", lambda: (query("health") or {}).get("problems") == [])
+    until("the cluster has no problem", lambda: problem_kinds() == set())
 
 
 def pair(member, bridge, addresses):

@@ -12,7 +12,7 @@ from application import LEDGER, SINGLETON, await_runs, machine_of, machines, sur
 from application_faults import assert_data_is_only_on
 from compose_site import DEPLOYED, DOMAIN, FILE, compose, serving
 from nodes import node, rig, until
-from releases import martlet, query, sh
+from releases import martlet, sh, problem_kinds
 from volume_copies import home, kept_copies, next_standby, rows, states
 
 DATABASE, VOLUME = DEPLOYED.unit("db"), DEPLOYED.volume
@@ -86,4 +86,4 @@ def lose_all_members():
         disasters.await_whole(sorted(machines()))
         write_off(copied, stopped)
     assert certificate() == served != "" and martlet("store", "get", "colour").stdout == "red\n"
-    until("the cluster has no problem", lambda: (query("health") or {}).get("problems") == [])
+    until("the cluster has no problem", lambda: problem_kinds() == set())

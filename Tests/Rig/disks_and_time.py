@@ -4,7 +4,7 @@ import subprocess
 
 from image_nodes import add, main, node, reboot, rig, slow, until, write
 from nodes import rig_folder, throughout
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, cluster, martlet, query, sh, problem_kinds
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"
@@ -26,7 +26,7 @@ def problems():
 
 
 def await_health():
-    until("the cluster has no problem", lambda: problems() == [], patience=180)
+    until("the cluster has no problem", lambda: problem_kinds() == set(), patience=180)
 
 
 def addresses():

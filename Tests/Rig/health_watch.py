@@ -44,6 +44,12 @@ def start():
     return browser
 
 
+def set_heartbeat():
+    """The first call is the command's own test, so its file is deleted."""
+    martlet("webhook", "set", "--heartbeat", URL, "--timeout", "60s")
+    HEARTBEAT.unlink()
+
+
 def stop():
     """Closes the browser, which would go on asking for its page."""
     atexit.unregister(start().close)
@@ -99,17 +105,20 @@ def await_all(what, starts, has_arrived, timeout):
 
 
 def await_no_problems(timeout):
+    """The warning that a test's own crashes leave for half an hour does not count."""
+
+    def is_healthy(_, problems):
+        return all(name.startswith("outages/") for name in problems)
+
     start()
-    await_all("healthy", {"cluster": time.monotonic()}, lambda _, problems: not problems, timeout)
-    start().sees("The cluster is healthy")
+    await_all("healthy", {"cluster": time.monotonic()}, is_healthy, timeout)
+    start().sees("keeps dropping out" if in_dashboard() else "The cluster is healthy")
 
 
 @contextlib.contextmanager
 def no_errors():
     """Neither the CLI, asked all the time, nor the webhook may report an error during the block."""
     await_no_problems(120)
-    martlet("webhook", "set", "--heartbeat", URL, "--timeout", "60s")
-    assert HEARTBEAT.exists()
     errors, answers, is_over, known = [], [], threading.Event(), len(notices())
 
     def watch():

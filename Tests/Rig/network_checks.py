@@ -7,7 +7,7 @@ import subprocess
 
 from container_images import PROBE, save
 from nodes import node, rig, rig_command, until
-from releases import FOLDER, martlet, query, sh
+from releases import FOLDER, martlet, query, sh, problem_kinds
 
 DAEMON = "martlet-discovery@network"
 # It answers with its text on the ports 80 and 81, and on /cgi-bin/peer with the client's address.
@@ -54,14 +54,8 @@ def listed_ports(machine):
     return {port["ports"] for port in row["open"] if port["ports"].endswith("/tcp") and not port["sources"]}
 
 
-def problems():
-    """The kind of each problem; None without an answer."""
-    answer = query("health")
-    return answer and {problem["kind"] for problem in answer["problems"]}
-
-
 def await_health():
-    until("the cluster has no problem", lambda: problems() == set(), 120)
+    until("the cluster has no problem", lambda: problem_kinds() == set(), 120)
 
 
 def failed_step(*words):

@@ -6,7 +6,7 @@ import subprocess
 from clusters import FOUR
 from image_nodes import add, boot_id, destructive, main, needs, node, rig, slow, until, write
 from nodes import rig_folder
-from releases import FOLDER, command, leadership, martlet, query, sh
+from releases import FOLDER, command, leadership, martlet, query, sh, problem_kinds
 from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
@@ -183,7 +183,7 @@ def test_a_machine_with_a_wrong_network_unit_reverts_by_itself():
     reason = until("the history says why", lambda: generations("n2")[-1]["reverted"])
     assert "no confirmation" in reason, reason
     until("all are online", lambda: len(online()) == 4 and len(voters()) == 3)
-    until("its tunnels work again", lambda: martlet("health", code=None).stdout.strip() == "no problems")
+    until("its tunnels work again", lambda: problem_kinds() == set())
 
 
 @slow

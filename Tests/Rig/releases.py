@@ -66,6 +66,12 @@ def query(*words):
     return json.loads(martlet(*words, "--json", code=None).stdout or "null")
 
 
+def problem_kinds():
+    """None while there is no answer. A test's own crashes leave a warning for half an hour, which is left out."""
+    answer = query("health")
+    return answer and {problem["kind"] for problem in answer["problems"]} - {"machine-unstable"}
+
+
 def leadership():
     """The store's leader and its term. It waits for the end of an election."""
 

@@ -11,7 +11,7 @@ from application import surviving
 from application_faults import boot_ids, database_machine
 from compose_site import DEPLOYED
 from nodes import rig, until, write
-from releases import FOLDER, bundle, configure, query
+from releases import FOLDER, bundle, configure, query, problem_kinds
 
 GOOD, BAD = "2", "2.2"
 PORT = "8001"
@@ -66,6 +66,7 @@ def await_rollout(version):
 def take_good_release(names):
     """These machines get the source. They must include those with a copy of the database."""
     health_watch.set_webhook()
+    health_watch.set_heartbeat()
     publish(GOOD)
     rig("spawn", sys.executable, "-m", "http.server", "--bind", BRIDGE, "--directory", PUBLISHED.parent, PORT)
     until("the source answers", lambda: outside_curl("--fail", "--head", URL).returncode == 0)
@@ -80,6 +81,7 @@ def take_good_release(names):
     assert not rollout["rolling_back"] and versions() == expected, rollout
     errors = [notice for notice in firing(known) if notice["severity"] == "error"]
     assert not errors, errors
+    until("the cluster has sent a heartbeat", health_watch.HEARTBEAT.exists)
 
 
 def refuse_bad_release():
@@ -94,11 +96,8 @@ def refuse_bad_release():
     def is_named():
         return any((notice["kind"], notice["subject"]) == ("release-rejected", BAD) for notice in firing(known))
 
-    def kinds():
-        return [problem["kind"] for problem in (query("health") or {}).get("problems", [])]
-
     until("the webhook names the release", is_named)
-    until("no other problem is left", lambda: kinds() == ["release-rejected"])
+    until("no other problem is left", lambda: problem_kinds() == {"release-rejected"})
     if len(boots) > 1:
         home = database_machine(DEPLOYED)
         assert boot_ids()[home] == boots[home], f"the reboot of '{home}' was not called off"

@@ -15,7 +15,7 @@ from container_images import push, save, serve_registry
 from image_nodes import add, rig, until
 from network_checks import DAEMON, await_page, server
 from nodes import rig_folder
-from releases import FOLDER, cluster, martlet, query, sh
+from releases import FOLDER, cluster, martlet, query, sh, problem_kinds
 from web_traffic import conditions
 
 PATIENCE, IDLE_SECONDS, ROUNDS = 600, 60, 5
@@ -80,7 +80,7 @@ def grow(machines: int) -> None:
         martlet("unit", "start", *files[first : first + 4], "--timeout", f"{PATIENCE}s")
     for name in names:
         sh(name, f"systemctl start {DAEMON}")
-    until("it is healthy", lambda: (query("health") or {}).get("problems") == [], PATIENCE, pause=5)
+    until("it is healthy", lambda: problem_kinds() == set(), PATIENCE, pause=5)
 
 
 def measure_idle_cost(workers: list[str]) -> None:

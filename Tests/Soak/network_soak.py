@@ -7,9 +7,9 @@ import application
 import application_faults as faults
 from application import LEDGER, machine_of, machines, surviving
 from image_nodes import add, main, rig, until, up
-from network_checks import DAEMON, await_health, capture, listed_ports, problems, scan
+from network_checks import DAEMON, await_health, capture, listed_ports, scan
 from nodes import rig_folder, throughout
-from releases import FOLDER, MARTLET, query, sh
+from releases import FOLDER, MARTLET, query, sh, problem_kinds
 
 
 def outside(script):
@@ -101,7 +101,7 @@ def test_a_partition():
     name = other_than_the_databases()
     with surviving(f"partition of {name}"):
         outside(f"ip link set p{name} nomaster")
-        until("it is offline", lambda: "machine-offline" in (problems() or ()))
+        until("it is offline", lambda: "machine-offline" in (problem_kinds() or ()))
         outside(f"ip link set p{name} master br1")
     await_health()
 

@@ -12,7 +12,7 @@ from backup_bucket import BUCKET, KEY_ID, SECRET, minio
 from compose_site import SHOP, await_rows, get, serving
 from data_faults import NAME, VOLUME, add_standby, certificate
 from image_nodes import main, node, rig, until
-from releases import FOLDER, bundle, martlet, query, sh
+from releases import FOLDER, bundle, martlet, sh, problem_kinds
 from volume_copies import VOLUMES, home, kept_copies, next_standby, rows, states
 
 NODES = ["n1", "n2", "n3", "n4"]
@@ -123,7 +123,7 @@ def test_the_site_returns_from_the_bucket_after_all_machines_are_destroyed():
     disasters.erase_and_start("n4")
     disasters.await_whole(NODES)
     await_rows(machines().values())
-    until("the cluster is healthy", lambda: (query("health") or {}).get("problems") == [])
+    until("the cluster is healthy", lambda: problem_kinds() == set())
 
 
 if __name__ == "__main__":
