@@ -28,6 +28,14 @@ extension ClusterView {
         }
     }
 
+    /// Whether the unit is started, by its name or by its template's count, and has not ended.
+    package func shouldRun(_ unit: String) -> Bool {
+        guard let desired = desiredState(of: unit), desired.target == .launched, !hasEnded(unit),
+            let name = UnitName(exactly: unit)
+        else { return false }
+        return desiredStates[unit] != nil || desired.covers(name)
+    }
+
     /// Whether the unit is assigned nowhere, and an online machine has yet to stop it. A client
     /// that may not read assignments sees only the report.
     package func isStopping(_ unit: String) -> Bool {

@@ -64,8 +64,7 @@ package struct Drain {
         for (index, unit) in outages.enumerated() {
             let report = view.currentLocations(unit).first { $0.machine != machine }?.report
             let isOver =
-                report?.ended == true || view.hasEnded(unit)
-                || view.desiredState(of: unit)?.target != .launched
+                report?.ended == true || !view.shouldRun(unit)
             successors[index].timer.observe(
                 isOver ? .ended : report?.passesChecks == true ? .ready : .starting,
                 restarts: UInt64(report?.automaticRestarts ?? 0), at: now)

@@ -20,12 +20,7 @@ extension ClusterView {
 
     /// Those of the group's units that should be running all the time.
     package func runningUnits(of group: VolumeGroup) -> [String] {
-        group.data.units.filter { unit in
-            guard group.specs[unit]?.isJob == false, let desired = desiredState(of: unit),
-                desired.target == .launched, !hasEnded(unit), let name = UnitName(exactly: unit)
-            else { return false }
-            return desiredStates[unit] != nil || desired.covers(name)
-        }
+        group.data.units.filter { group.specs[$0]?.isJob == false && shouldRun($0) }
     }
 
     /// Nil if all of those are healthy. One that fails comes before one that is starting.
