@@ -7,7 +7,7 @@ import time
 from container_images import layer, save
 from image_nodes import add, main, needs, node, reboot, rig, slow, until, up
 from nodes import RIG, throughout
-from releases import FOLDER, MARTLET, cluster, martlet, query, sh, small_bundle, problem_kinds
+from releases import FOLDER, MARTLET, cluster, martlet, problem_kinds, query, sh, small_bundle
 from secure_cluster import join_status, journal, show
 
 CONTAINER = """\

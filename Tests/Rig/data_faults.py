@@ -12,7 +12,7 @@ from application import LEDGER, SINGLETON, await_runs, machine_of, machines, sur
 from application_faults import assert_data_is_only_on
 from compose_site import DEPLOYED, DOMAIN, FILE, compose, serving
 from nodes import node, rig, until
-from releases import martlet, sh, problem_kinds
+from releases import martlet, problem_kinds, sh
 from volume_copies import home, kept_copies, next_standby, rows, states
 
 DATABASE, VOLUME = DEPLOYED.unit("db"), DEPLOYED.volume

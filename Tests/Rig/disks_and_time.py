@@ -4,7 +4,7 @@ import subprocess
 
 from image_nodes import add, main, node, reboot, rig, slow, until, write
 from nodes import rig_folder, throughout
-from releases import FOLDER, cluster, martlet, query, sh, problem_kinds
+from releases import FOLDER, cluster, martlet, problem_kinds, query, sh
 
 MEMBERS = ["n1", "n2", "n3"]
 WORKER = "n4"

@@ -191,15 +191,20 @@ def test_the_site_returns_from_its_backups_after_all_members_are_lost():
     data_faults.lose_all_members()
 
 
-def test_a_good_release_is_taken_without_a_command():
+def followers():
     """To save time, only the machines of the database and of its standby copy follow the source."""
     standby = volume_copies.next_standby(DEPLOYED.volume, after=time.time())
-    unattended.take_good_release([database_machine(DEPLOYED), standby["machine"]])
+    return [database_machine(DEPLOYED), standby["machine"]]
+
+
+@thorough
+def test_a_good_release_is_taken_without_a_command():
+    unattended.take_good_release(followers())
 
 
 def test_a_release_that_breaks_the_database_goes_back_without_a_command():
     """It leaves a warning, so the steps that require a cluster without problems come first."""
-    unattended.refuse_bad_release()
+    unattended.refuse_bad_release(followers())
 
 
 @thorough

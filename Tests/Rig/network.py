@@ -19,14 +19,13 @@ from network_checks import (
     from_outside,
     get,
     listed_ports,
-    problems,
     roll_out,
     rule,
     scan,
     server,
 )
 from nodes import throughout
-from releases import FOLDER, martlet, query, sh
+from releases import FOLDER, martlet, problem_kinds, query, sh
 from web_traffic import conditions
 
 POD = f"""\
@@ -303,7 +302,7 @@ def test_broken_paths_are_problems():
     ):
         await_health()
         with rule("n2", hook, text):
-            until(f"'{kind}' is a problem", lambda k=kind: get("n1", "app", "db") is not None and k in problems())
+            until(f"'{kind}' is a problem", lambda k=kind: get("n1", "app", "db") is not None and k in problem_kinds())
             assert failed_step("db") == step
     await_health()
 

@@ -7,7 +7,7 @@ import subprocess
 
 from container_images import PROBE, save
 from nodes import node, rig, rig_command, until
-from releases import FOLDER, martlet, query, sh, problem_kinds
+from releases import FOLDER, martlet, problem_kinds, query, sh
 
 DAEMON = "martlet-discovery@network"
 # It answers with its text on the ports 80 and 81, and on /cgi-bin/peer with the client's address.

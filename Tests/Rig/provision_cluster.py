@@ -6,7 +6,7 @@ import subprocess
 from clusters import FOUR
 from image_nodes import add, boot_id, destructive, main, needs, node, rig, slow, until, write
 from nodes import rig_folder
-from releases import FOLDER, command, leadership, martlet, query, sh, problem_kinds
+from releases import FOLDER, command, leadership, martlet, problem_kinds, query, sh
 from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"

@@ -11,7 +11,7 @@ from application import surviving
 from application_faults import boot_ids, database_machine
 from compose_site import DEPLOYED
 from nodes import rig, until, write
-from releases import FOLDER, bundle, configure, query, problem_kinds
+from releases import FOLDER, bundle, configure, problem_kinds, query
 
 GOOD, BAD = "2", "2.2"
 PORT = "8001"
@@ -63,20 +63,27 @@ def await_rollout(version):
     return rollout
 
 
-def take_good_release(names):
-    """These machines get the source. They must include those with a copy of the database."""
-    health_watch.set_webhook()
-    health_watch.set_heartbeat()
-    publish(GOOD)
+def follow_source(names, version):
+    """These machines get the source, which has this release. They must include those with a copy of the database."""
+    is_served = PUBLISHED.exists()
+    publish(version)
+    if is_served:
+        return
     rig("spawn", sys.executable, "-m", "http.server", "--bind", BRIDGE, "--directory", PUBLISHED.parent, PORT)
     until("the source answers", lambda: outside_curl("--fail", "--head", URL).returncode == 0)
+    for name in names:
+        write(name, "/etc/database-fault", FAULT)
+        drop_in = f"/etc/systemd/system/{DATABASE}.d/fault.conf"
+        write(name, drop_in, "[Service]\nExecStartPre=/bin/sh /etc/database-fault\n")
+        configure(name, f"source = {URL}\ncheck-interval = 10s\n")
+
+
+def take_good_release(names):
+    health_watch.set_webhook()
+    health_watch.set_heartbeat()
     expected, known = versions() | dict.fromkeys(names, GOOD), len(health_watch.notices())
     with surviving("a good release from the source", DEPLOYED):
-        for name in names:
-            write(name, "/etc/database-fault", FAULT)
-            drop_in = f"/etc/systemd/system/{DATABASE}.d/fault.conf"
-            write(name, drop_in, "[Service]\nExecStartPre=/bin/sh /etc/database-fault\n")
-            configure(name, f"source = {URL}\ncheck-interval = 10s\n")
+        follow_source(names, GOOD)
         rollout = await_rollout(GOOD)
     assert not rollout["rolling_back"] and versions() == expected, rollout
     errors = [notice for notice in firing(known) if notice["severity"] == "error"]
@@ -84,11 +91,12 @@ def take_good_release(names):
     until("the cluster has sent a heartbeat", health_watch.HEARTBEAT.exists)
 
 
-def refuse_bad_release():
-    """It follows `take_good_release`. The release boots well, and only the database fails on it."""
+def refuse_bad_release(names):
+    """The release boots well, and only the database fails on it."""
+    health_watch.set_webhook()
     expected, boots, known = versions(), boot_ids(), len(health_watch.notices())
     with surviving("a release from the source that breaks the database", DEPLOYED):
-        publish(BAD)
+        follow_source(names, BAD)
         rollout = await_rollout(BAD)
     assert rollout["rolling_back"] and DATABASE in rollout["cause"], rollout
     assert versions() == expected, rollout

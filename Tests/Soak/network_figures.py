@@ -15,7 +15,7 @@ from container_images import push, save, serve_registry
 from image_nodes import add, rig, until
 from network_checks import DAEMON, await_page, server
 from nodes import rig_folder
-from releases import FOLDER, cluster, martlet, query, sh, problem_kinds
+from releases import FOLDER, cluster, martlet, problem_kinds, query, sh
 from web_traffic import conditions
 
 PATIENCE, IDLE_SECONDS, ROUNDS = 600, 60, 5

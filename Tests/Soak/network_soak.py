@@ -9,7 +9,7 @@ from application import LEDGER, machine_of, machines, surviving
 from image_nodes import add, main, rig, until, up
 from network_checks import DAEMON, await_health, capture, listed_ports, scan
 from nodes import rig_folder, throughout
-from releases import FOLDER, MARTLET, query, sh, problem_kinds
+from releases import FOLDER, MARTLET, problem_kinds, query, sh
 
 
 def outside(script):

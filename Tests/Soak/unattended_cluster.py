@@ -17,7 +17,7 @@ def setup():
 
 def test_it_takes_a_good_release_and_goes_back_from_a_bad_one():
     unattended.take_good_release(list(machines()))
-    unattended.refuse_bad_release()
+    unattended.refuse_bad_release(list(machines()))
 
 
 main(__doc__, globals(), setup)

@@ -12,7 +12,7 @@ from backup_bucket import BUCKET, KEY_ID, SECRET, minio
 from compose_site import SHOP, await_rows, get, serving
 from data_faults import NAME, VOLUME, add_standby, certificate
 from image_nodes import main, node, rig, until
-from releases import FOLDER, bundle, martlet, sh, problem_kinds
+from releases import FOLDER, bundle, martlet, problem_kinds, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, rows, states
 
 NODES = ["n1", "n2", "n3", "n4"]
