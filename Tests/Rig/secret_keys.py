@@ -248,7 +248,8 @@ def test_only_the_certificate_of_root_gets_the_diagnostics_of_other_machines():
 def test_a_support_bundle_and_the_webhook_need_no_quorum():
     """The last test: two members stay down."""
     health_watch.start_receiver()
-    until("the webhook works", lambda: operator("webhook", "set", health_watch.URL, check=False).returncode == 0)
+    url = f"{health_watch.URL}hooks/{PLANTED['webhook']}"
+    until("the webhook works", lambda: operator("webhook", "set", url, check=False).returncode == 0)
     for name in ("n1", "n2"):
         rig("crash", name)
     until("the quorum is lost", lambda: operator("secret", "list", "--timeout", "1s", check=False).returncode)
