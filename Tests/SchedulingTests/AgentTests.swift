@@ -77,6 +77,18 @@ private func running() -> AgentHarness {
         #expect(harness.files.isEmpty && harness.calls[.deleteReport(unit)] != nil)
     }
 
+    @Test func aLateRemovalSparesTheReportOfTheNextAssignment() {
+        var harness = running()
+        harness.assign(unit, "", .gone)
+        harness.run(unit, through: ["deactivating", "inactive"])
+        var conditions: [Compare] = []
+        if case .transact(let request)? = harness.calls[.deleteReport(unit)] {
+            conditions = request.compare
+        }
+        let removal = AgentHarness.pair(unit, Assignment(target: .gone))
+        #expect(conditions == [Compare(target: .value, key: removal.key, value: removal.value)])
+    }
+
     @Test func theOldProcessDoesNotPassForARejectedUnitFile() throws {
         var harness = running()
         harness.assign(unit, "[Service]\nType=bad")

@@ -145,16 +145,21 @@ extension Agent {
             return
         }
         let report = SystemKeys.report(of: unit, by: machine)
-        effects.append(.store(.call(.deleteReport(unit), .delete(report))))
+        let request = TxnRequest(compare: [isGone(unit)], success: [.delete(report)])
+        effects.append(.store(.call(.deleteReport(unit), .transact(request))))
+    }
+
+    /// A request may reach the store only after the unit has been assigned here again.
+    private func isGone(_ unit: String) -> Compare {
+        Compare(target: .value, key: prefix + unit.utf8, value: Assignment(target: .gone).encoded)
     }
 
     /// Deletes the assignment, unless the unit has been assigned here again.
     mutating func deleteAssignment(_ unit: String) {
         let key = prefix + Array(unit.utf8)
-        let isGone = Compare(target: .value, key: key, value: Assignment(target: .gone).encoded)
         // A worker cannot write its assignments; a member deletes the key for it.
         let operation = workerRequests.map { Operation.put($0 + key, []) } ?? .delete(key)
-        let request = TxnRequest(compare: [isGone], success: [operation])
+        let request = TxnRequest(compare: [isGone(unit)], success: [operation])
         effects.append(.store(.call(.deleteAssignment(unit), .transact(request))))
     }
 
