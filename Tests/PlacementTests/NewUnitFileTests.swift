@@ -34,6 +34,23 @@ import UnitFiles
         #expect(!decisions.contains(.assign("b.service", to: "m1")))
     }
 
+    @Test func aNewLeaderCountsTheNewFileOfAnInstanceThatMoves() throws {
+        var harness = ControllerHarness()
+        harness.add("m1")
+        try harness.want("w@.service", "v1", "Count=2\nMachineID=m1")
+        try harness.settle()
+        harness.add("m2")
+        harness.isSlow = true
+        let options = "Count=2\nMachineID=m2\nCPU=6"
+        try harness.want("w@.service", "v2", options)
+        try harness.turn()
+        try harness.want("w@.service", "v2", options, paused: true)
+        try harness.want("b.service", "v1", "MachineID=m2\nCPU=4")
+        try harness.changeLeader()
+        try harness.turn()
+        #expect(harness.reasons["b.service"]?.contains("insufficient CPU") == true)
+    }
+
     @Test func whatNeedsMoreThanThereIsMoves() throws {
         var harness = harness("m1")
         try harness.want("a", "Memory=2G")

@@ -359,6 +359,16 @@ package struct Controller: Equatable, Sendable {
                 editions[key] = one.edition
             }
         }
+        // An instance that waits for its turn may have its new file on a second machine already.
+        for name in holdings.keys.sorted() {
+            guard let unit = try? UnitName(name), let new = desiredState(of: name)?.edition else {
+                continue
+            }
+            for status in placement.statuses(of: unit)
+            where status.assigned?.revision == new.revision(.running) {
+                editions["\(status.machine)/\(name)"] = new
+            }
+        }
         for (key, edition) in editions.sorted(by: { $0.key < $1.key }) {
             let parts = key.split(separator: "/", maxSplits: 1)
             guard let unit = try? UnitName(String(parts[1])) else { continue }
