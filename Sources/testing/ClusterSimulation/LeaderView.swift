@@ -23,6 +23,9 @@ struct LeaderView {
     private var assignments: [String: [String: Assignment]] = [:]
     /// By unit, the files that it has been assigned.
     private(set) var assignedTexts: [String: Set<String>] = [:]
+    /// By unit and machine, the file that this leader has assigned last. Its watch may still deliver
+    /// earlier assignments, which the store no longer has.
+    private var decidedTexts: [String: [String: String]] = [:]
     private var reports: [String: [String: UnitReport]] = [:]
     private var pendingReasons: [String: Verdict] = [:]
     private(set) var volumes: [[UInt8]: VolumeRecord] = [:]
@@ -77,6 +80,7 @@ struct LeaderView {
         if new == nil, assignments[unit]?[machine]?.target == .gone {
             reports[unit]?[machine] = nil
         }
+        if new == nil { decidedTexts[unit]?[machine] = nil }
         if new?.target == .gone { new!.text = assignments[unit]?[machine]?.text ?? "" }
         assignments[unit, default: [:]][machine] = new
         if let new, new.target == .running { assignedTexts[unit, default: []].insert(new.text) }
@@ -94,6 +98,7 @@ struct LeaderView {
             let assignment = Assignment(
                 text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts)
             set(unit, on: machine, assignment)
+            decidedTexts[unit, default: [:]][machine] = edition.text
         case .release(let unit, let machine):
             set(unit, on: machine, Assignment(target: .gone))
         case .explain(let unit, let reason):
@@ -184,7 +189,8 @@ struct LeaderView {
             let assignment = assignments[unit]?[machine]
             let isAssigned = assignment != nil && assignment?.target != .gone
             guard isAssigned || isUp(unit, on: machine),
-                let text = assignment?.text ?? strayText(unit, on: machine)
+                let text = decidedTexts[unit]?[machine] ?? assignment?.text
+                    ?? strayText(unit, on: machine)
             else { continue }
             let name = world.unitName(unit)
             if let unitSpec = world.unitSpec(text, of: name) { neighbours.append((name, unitSpec)) }
