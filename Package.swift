@@ -546,7 +546,9 @@ let package = Package(
         library(
             "testing/ClusterSimulation",
             [
-                "VolumeControl",
+                "UpdateSimulation", "UpdateEngine", "Leading", "Compose", "Projects",
+                "RolloutEngine",
+                "VolumeControl", "Problems", "NetworkModel", "Offers",
                 "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
                 "Volumes", "Wire", "Base",
             ]),

@@ -11,6 +11,8 @@ final class AgentHost {
     private var driver: Driver<Agent>!
     private var store: SimulatedCalls<Agent.Call>!
     private(set) var bus: SimulatedBus!
+    /// The units whose checks the agent has asked for.
+    private var monitored: Set<String> = []
 
     private var node: Node { process.node }
     private var world: World { process.world }
@@ -31,6 +33,13 @@ final class AgentHost {
         process.after(.seconds(2)) { [unowned self] in driver.send(.volumes(node.inventory)) }
     }
 
+    func reportHealth(of unit: String) {
+        process.after(.zero) { [unowned self] in
+            guard monitored.contains(unit), let host = node.host else { return }
+            driver.send(.health(unit, host.passesChecks(unit) ? .well : .unproven))
+        }
+    }
+
     private func saved(_ name: String) -> SavedUnit {
         var desired = node.notes[name]!.desiredUnit
         if world.scenario.injectedBug == .amnesia { desired.isStarted = false }
@@ -43,13 +52,17 @@ final class AgentHost {
         switch effect {
         case .store(let effect): store.perform(effect)
         case .publish(let key, let value):
-            world.checker.willPublish(world, node, key, value)
+            if node.host == nil { world.checker.willPublish(world, node, key, value) }
             records.set(key, value)
         case .startPublishing: records.begin()
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
         case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))
-        case .monitor, .image: break
+        case .monitor(let unit, isUp: true, _?):
+            monitored.insert(unit)
+            reportHealth(of: unit)
+        case .monitor(let unit, _, _): monitored.remove(unit)
+        case .image: break
         case .admission(let admission): world.note("\(node.name): \(admission)")
         case .log(let line): world.note("\(node.name): \(line.text)")
         }

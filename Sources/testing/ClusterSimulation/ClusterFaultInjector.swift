@@ -158,7 +158,7 @@ final class ClusterFaultInjector {
     }
 
     /// A backup that waits to be restored keeps the store closed. After the faults it is discarded.
-    private func openStore() {
+    func openStore() {
         guard !isRestoring || world.isHealed else { return }
         world.note("store available again")
         world.store.becomeAvailable(at: world.now)
@@ -168,7 +168,8 @@ final class ClusterFaultInjector {
     /// The store stays down until the fence timers have fired, as the manual asks of clusters with
     /// exclusive units: a scheduler that starts later cannot know that locks were lost.
     private func restore(_ backup: SimulatedStore) {
-        guard !world.isHealed, !isRestoring else { return }
+        guard !world.isHealed, !isRestoring, world.database?.hasChangedHands(since: backup) != true
+        else { return }
         world.note("store stopped for a restore")
         isRestoring = true
         world.store.becomeUnavailable(at: world.now)
@@ -179,6 +180,7 @@ final class ClusterFaultInjector {
             world.note("store restored to revision \(backup.revision)")
             world.count(\.restores)
             world.volumes.willRestore(backup)
+            world.application?.starts.willRestore(backup)
             world.store.restore(backup)
             openStore()
         }

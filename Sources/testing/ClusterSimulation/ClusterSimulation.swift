@@ -2,7 +2,7 @@
 ///
 /// It runs the cores that ship: `Dispatcher` and `Agent`, with `Fence`, `Controller`, `Placement` and
 /// `Reconciler`. `DispatcherHost` and `AgentHost` perform their effects on models of the store, its
-/// client and systemd. Health checks, secrets, load reports and workers are not simulated.
+/// client and systemd. Secrets, load reports and the limited rights of workers are not simulated.
 ///
 /// The store replies late, twice or never, and is restored from backups. Machines lose power or their
 /// member, calls to systemd and its jobs fail, units hang, and users change the desired state. A run
@@ -13,6 +13,8 @@
 /// - `SimulatedUsers` changes the desired state, and `ClusterFaultInjector` injects faults.
 /// - `SimulatedVolumes` gives units data in every second run, abandons volumes and replaces disks.
 /// - `TransferTrial` moves and promotes one volume instead, with `VolumeController` and `VolumeWorker`.
+/// - `ApplicationTrial` deploys a Compose project instead, and overlaps all operations on it.
+///   `LeaderHost` runs `LeaderLoop` for both trials.
 /// - `LeaderView` checks each decision against what the leader knew, with `DisruptionChecker` for the
 ///   disruption budget. `InvariantChecker` checks the actual state of all machines.
 /// - `LargeCluster` is a benchmark of `Placement` alone, for 10,000 machines.
@@ -26,8 +28,8 @@
 ///   time; a unit that never ran is not reported as ended; the cluster converges once the faults
 ///   end, and leaves no unit files behind.
 ///
-/// Imports: `Scheduling`, `Placement`, `Records`, `UnitFiles`, `Volumes`, `Wire`, `Base`, and the
-/// clock and event queue of `Simulation`. Never: sockets, files, real clocks, threads.
+/// Imports: `Scheduling`, `Leading`, `Compose`, the cores below them, the machines of `UpdateSimulation`,
+/// and the clock and event queue of `Simulation`. Never: sockets, files, real clocks, threads.
 package import Base
 package import Simulation
 
@@ -38,11 +40,14 @@ package struct ClusterSimulation {
         package var machines: Int?
         /// How long faults go on, in simulated time.
         package var duration: Instant.Span?
-        /// The names of faults to disable.
+        /// The names of faults and actions to disable.
         package var without: [String] = []
         /// A mistake on purpose, to try who looks for it.
         package var injectedBug: InjectedBug?
         package var transfer: Transfer?
+        /// It runs `ApplicationTrial`.
+        package var hasApplication = false
+        package var applicationBug: ApplicationBug?
         /// Is given every line of the trace.
         package var trace: ((String) -> Void)?
 
@@ -50,10 +55,12 @@ package struct ClusterSimulation {
 
         /// The one line that runs this world again.
         package var line: String {
-            var line = "swift run -c release martlet-simulate --scheduler --seed \(seed)"
+            let mode = hasApplication ? "application" : "scheduler"
+            var line = "swift run -c release martlet-simulate --\(mode) --seed \(seed)"
             if let machines { line += " --machines \(machines)" }
             if let duration { line += " --ticks \(duration.nanoseconds / 1_000_000)" }
             for fault in without { line += " --without \(fault)" }
+            if let applicationBug { line += " --plant \(applicationBug)" }
             return line
         }
     }
@@ -71,6 +78,7 @@ package struct ClusterSimulation {
 
     package static let machines = Limits.machines
     package static let faults = ClusterFault.allCases.map { "\($0)" }
+    package static let actions = OperatorAction.allCases.map { "\($0)" }
 
     package static func run(_ options: Options) -> Report {
         let world = World(options)
@@ -96,7 +104,9 @@ package struct ClusterSimulation {
             tell(candidate.line)
             return true
         }
-        for fault in faults { _ = attempt { $0.without.append(fault) } }
+        for fault in faults + (options.hasApplication ? actions : []) {
+            _ = attempt { $0.without.append(fault) }
+        }
         for part in [8, 4, 2] as [UInt64] {
             let whole = Scenario(smallest).duration.nanoseconds
             while attempt({

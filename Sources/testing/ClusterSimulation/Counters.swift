@@ -17,6 +17,12 @@ extension ClusterSimulation {
         package var startsWithData = 0
         package var abandonments = 0
         package var handovers = 0
+        /// The deployments and rollouts that were completed, and those of both that were rolled back.
+        package var deployments = 0
+        package var rollouts = 0
+        package var rollbacks = 0
+        /// The runs of a migration or a one-off that came to their end.
+        package var endings = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -29,7 +35,7 @@ extension ClusterSimulation {
                 \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
-                \.handovers,
+                \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

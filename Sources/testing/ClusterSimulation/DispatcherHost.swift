@@ -15,9 +15,13 @@ final class DispatcherHost {
     private var view = LeaderView()
     /// Machines whose record has expired. The view keeps them while the leader probes them.
     private var expired: Set<[UInt8]> = []
+    /// It starts with the first term, since following the store on every candidate takes most of a run.
+    private var loop: LeaderHost?
+    private var lastLeadership: Compare?
 
     private var world: World { process.world }
     var leadership: Compare? { driver.core.leadership }
+    var bans: [String: [String]] { driver.core.bans }
     private var bug: InjectedBug? { world.scenario.injectedBug }
 
     init(_ process: Process) {
@@ -29,12 +33,21 @@ final class DispatcherHost {
         driver.send(.start)
     }
 
+    func send(_ event: Dispatcher.Event) { driver.send(event) }
+
+    private func passOnLeadership() {
+        guard !world.scenario.hasUsers, exchange(&lastLeadership, with: leadership) != leadership
+        else { return }
+        loop = loop ?? LeaderHost(process, world.scenario.controllers, self)
+        loop?.set(leadership: leadership)
+    }
+
     private func receive(_ event: StoreEvent<Dispatcher.Call>) {
         if case .reply(_, .elected) = event { world.count(\.leaderTerms) }
         guard case .update(let prefix, let update) = event else {
             return driver.send(.store(event))
         }
-        observe(update, under: prefix)
+        if world.scenario.hasUsers { observe(update, under: prefix) }
         for (prefix, update) in bug?.corrupt(update, under: prefix) ?? [(prefix, update)] {
             driver.send(.store(.update(prefix: prefix, update)))
         }
@@ -56,6 +69,7 @@ final class DispatcherHost {
     }
 
     private func perform(_ effect: Dispatcher.Effect) {
+        passOnLeadership()
         switch effect {
         case .store(let effect):
             if effect == .unwatchAll { (view, expired) = (LeaderView(), []) }
@@ -91,7 +105,7 @@ final class DispatcherHost {
         // Units that are rate-limited after a mass failure have no recorded reason.
         let isFinished = driver.core.controllerDue.since(time.now) >= .seconds(1)
         // These checks do not know that a move may hold a unit.
-        guard world.transfer == nil else { return }
+        guard world.scenario.hasUsers else { return }
         view.check(decisions, world, at: time, isFinished: isFinished)
     }
 }

@@ -12,3 +12,11 @@ extension SystemKeys {
         }
     }
 }
+
+extension [UInt8] {
+    /// One bit, which a key shares with its prefixes. It spares most watches a look at a change.
+    var group: UInt64 {
+        count < 4
+            ? .max : 1 << ((UInt64(self[1]) &* 31 &+ UInt64(self[2]) &* 7 &+ UInt64(self[3])) % 64)
+    }
+}

@@ -27,4 +27,26 @@ enum Limits {
     /// The downtime that the manual asks for when a cluster with exclusive units is restored.
     static let restoreWithLocks = Instant.Span.seconds(15)
     static let failedProbe = Instant.Span.milliseconds(750)
+
+    // MARK: Runs with an application
+
+    /// The time after the faults for rollouts of both kinds to run into their longest waits.
+    static let lastHalt = Instant.Span.seconds(6_000)
+    /// An undisturbed cluster learns of an event on a machine, and acts on it, within this time.
+    static let reaction = Instant.Span.seconds(10)
+    /// After this time, nothing may pass over a service that does not work.
+    static let evident = Instant.Span.seconds(30)
+    /// After this time, that must be a problem even if it is planned.
+    static let plannedOutage = Instant.Span.seconds(180)
+    /// How long a container with the defect `exitsLater` runs, and a soak that shows that.
+    static let shortRun = Instant.Span.seconds(8)
+    static let soak = Instant.Span.seconds(20)
+    /// How long the agent watches a container that has no check.
+    static let containerWatch = Instant.Span.seconds(2)
+    static let reboot = Instant.Span.seconds(8)
+    /// The seconds between two steps of an idle updater, and between two questions about health.
+    static let updaterPoll: UInt64 = 5
+    static let healthPoll: UInt64 = 10
+    /// systemd's `StartLimitBurst=` and `StartLimitIntervalSec=`.
+    static let startLimit = (count: 5, interval: Instant.Span.seconds(10))
 }

@@ -48,6 +48,8 @@ final class Node {
     }
 
     var zone: Int { number % 3 }
+    var isConnected: Bool { hasPower && !isCutOff && !isMemberDown }
+    var host: ApplicationHost? { world.application?.host(self) }
 
     /// Seconds since 1970, as it has them.
     var clock: UInt64 { UInt64(Int(world.clock) + error) }
@@ -66,6 +68,7 @@ final class Node {
         hasPower = true
         record.boot = "\(world.now.nanoseconds)"
         startDaemon()
+        host?.powerOn()
     }
 
     func powerOff() {
@@ -73,6 +76,7 @@ final class Node {
         world.note("\(name): power off")
         hasPower = false
         killDaemon()
+        host?.powerOff()
         systemd.powerOff()
     }
 
@@ -93,6 +97,12 @@ final class Node {
             )
             daemon?.agent.measureVolumes()
         }
+    }
+
+    func removeVolumes() {
+        guard !inventory.volumes.isEmpty else { return }
+        inventory = VolumeInventory()
+        daemon?.agent.measureVolumes()
     }
 
     func startDaemon() {

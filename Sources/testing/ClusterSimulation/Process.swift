@@ -34,7 +34,10 @@ final class Process {
     var now: Instant { Instant(nanoseconds: world.now.nanoseconds + node.age.nanoseconds) }
 
     /// By both of its clocks.
-    var time: Time { Time(now: now, wall: node.clock * 1_000_000_000) }
+    var time: Time {
+        let fraction = world.scenario.hasUsers ? 0 : world.now.nanoseconds % 1_000_000_000
+        return Time(now: now, wall: node.clock * 1_000_000_000 + fraction)
+    }
 
     func after(_ span: Instant.Span, _ event: @escaping () -> Void) {
         world.after(span) { [self] in wake(event) }
@@ -53,6 +56,8 @@ final class Process {
     /// The cluster that answered last.
     private(set) var cluster: Int?
     private var observers: [() -> Void] = []
+
+    var clusterID: UInt64 { UInt64(cluster ?? 0) + 1 }
 
     func onClusterChange(_ observer: @escaping () -> Void) { observers.append(observer) }
 
@@ -163,14 +168,6 @@ extension World {
     }
 
     func isRepeated() -> Bool { !isHealed && network.happens(perMillion: scenario.repetition) }
-
-    /// Whoever follows hears of it, and whoever is next in line.
-    func storeChanged() {
-        transfer?.storeChanged()
-        for node in nodes {
-            for replica in node.daemon?.process.replicas ?? [] { replica.deliverChanges() }
-        }
-    }
 }
 
 extension Instant.Span {

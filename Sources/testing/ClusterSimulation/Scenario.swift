@@ -1,4 +1,5 @@
 import Base
+import Leading
 import Simulation
 
 /// What kind of world a seed makes: how many machines, how fast, and how badly things go.
@@ -21,6 +22,13 @@ struct Scenario {
     var faultIntervals: [Instant.Span?]
 
     var injectedBug: InjectedBug?
+    /// `SimulatedUsers` submits the units, and the leader only places them.
+    let hasUsers: Bool
+    /// What else the leader runs otherwise, and what `ApplicationOperator` chooses from.
+    private(set) var controllers = [ControllerKind.volumes]
+    private(set) var actions: [OperatorAction] = []
+    /// What a pass of a controller is said to take. It rests ten times as long, which keeps a run cheap.
+    private(set) var pass = Instant.Span.zero
 
     init(_ options: ClusterSimulation.Options) {
         var generator = SeededGenerator(seed: options.seed, name: "cluster.scenario")
@@ -44,7 +52,30 @@ struct Scenario {
         if options.without.contains("\(ClusterFault.loss)") { (loss, repetition) = (0, 0) }
         if options.without.contains("\(ClusterFault.failure)") { failure = 0 }
         injectedBug = options.injectedBug
+        hasUsers = options.transfer == nil && !options.hasApplication
+        if options.hasApplication { adaptToApplication(options, &generator) }
         machines = options.machines ?? machines
         duration = options.duration ?? duration
+    }
+
+    /// Operations take minutes, so faults are rarer. Clocks are right, and only defects fail a start.
+    private mutating func adaptToApplication(
+        _ options: ClusterSimulation.Options, _ generator: inout SeededGenerator
+    ) {
+        machines = generator.pick([1, 3, 3, 3, 3, 4, 4, 5])
+        duration = .seconds(UInt64(generator.draw(60...200)))
+        think = .seconds(generator.pick([5, 10, 20]))
+        (failure, loss) = (0, loss / 10)
+        let rarity = generator.pick([2, 5, 20] as [UInt64])
+        faultIntervals = zip(ClusterFault.allCases, faultIntervals).map { fault, mean in
+            fault == .clock ? nil : mean.map { Instant.Span(nanoseconds: $0.nanoseconds * rarity) }
+        }
+        pass = .milliseconds(generator.pick([25, 100, 100, 200, 200, 200, 200, 200]))
+        actions = (OperatorAction.allCases + [.deploy]).filter {
+            !generator.once(in: 3) && !options.without.contains("\($0)")
+        }
+        let idle: [ControllerKind] =
+            actions.contains(.collect) ? [.timeline] : [.timeline, .images]
+        controllers = ControllerKind.allCases.filter { !idle.contains($0) }
     }
 }

@@ -7,6 +7,7 @@ import Wire
 final class SimulatedReplica {
     private let process: Process
     private let prefix: [UInt8]
+    private let group: UInt64
     private var onNotice: (WatchUpdate) -> Void
     /// How many of the store's changes have been delivered; nil during a full read.
     private var seen: Int?
@@ -18,6 +19,7 @@ final class SimulatedReplica {
     init(_ process: Process, _ prefix: [UInt8], onNotice: @escaping (WatchUpdate) -> Void) {
         self.process = process
         self.prefix = prefix
+        group = prefix.group
         self.onNotice = onNotice
         process.replicas.append(self)
         process.atEnd { [weak self] in self?.cancel() }
@@ -46,8 +48,17 @@ final class SimulatedReplica {
         }
     }
 
+    /// `groups` are those of the keys that have changed.
+    func storeChanged(from start: Int, to end: Int, in groups: UInt64) {
+        if groups & group == 0, !isBusy, seen ?? -1 == start {
+            seen = end
+        } else {
+            deliverChanges()
+        }
+    }
+
     /// Delivers all new changes in one batch.
-    func deliverChanges() {
+    private func deliverChanges() {
         guard !isOver, !isBusy, let seen else { return }
         let world = process.world
         guard cluster == world.store.cluster else { return read() }

@@ -12,19 +12,24 @@ final class SimulatedDaemon {
         process = Process(node)
         agent = AgentHost(process)
         dispatcher = node.number <= Limits.candidates ? DispatcherHost(process) : nil
-        volumes = node.world.transfer == nil ? nil : VolumeHost(process, mayLead: dispatcher != nil)
+        volumes = node.world.scenario.hasUsers ? nil : VolumeHost(process)
     }
 }
 
 extension Process {
-    /// Runs a core with this process's clocks.
+    /// Runs a core with this process's clocks. `afterTick` is sent after each of its ticks.
     func drive<Machine: Core>(
-        _ core: Machine, perform: @escaping (Machine.Effect) -> Void
+        _ core: Machine, afterTick: Machine.Event? = nil,
+        perform: @escaping (Machine.Effect) -> Void
     ) -> Driver<Machine> {
         let alarm = Alarm(self)
         weak var running: Driver<Machine>?
+        let tick = {
+            running?.tick()
+            if let afterTick { running?.send(afterTick) }
+        }
         let driver = Driver(
-            core, clock: { [self] in time }, arm: { alarm.set(at: $0) { running?.tick() } },
+            core, clock: { [self] in time }, arm: { alarm.set(at: $0, tick) },
             perform: perform)
         running = driver
         return driver

@@ -50,6 +50,8 @@ struct SimulatedStore {
     /// When the store became unavailable; nil while it is available.
     private(set) var unavailableSince: Moment?
 
+    var clusterID: UInt64 { UInt64(cluster) + 1 }
+
     func range(_ prefix: [UInt8]) -> [KeyValue] {
         var pairs: [KeyValue] = []
         for (key, entry) in entries where key.starts(with: prefix) {
@@ -81,14 +83,24 @@ struct SimulatedStore {
     mutating func transact(_ request: TxnRequest) -> Bool {
         guard request.compare.allSatisfy(holds) else { return false }
         _ = commit(
-            request.success.map { operation in
+            request.success.flatMap { operation -> [Write] in
                 switch operation.operation {
-                case .put(let put): .put(put.key, put.value)
-                case .deleteRange(let range): .delete(range.key)
+                case .put(let put): [.put(put.key, put.value)]
+                case .deleteRange(let range):
+                    keys(from: range.key, to: range.rangeEnd).map { .delete($0) }
                 case .range, .txn, nil: preconditionFailure("the scheduler only writes")
                 }
             })
         return true
+    }
+
+    /// Without an end, it is the one key.
+    private func keys(from start: [UInt8], to end: [UInt8]) -> [[UInt8]] {
+        guard !end.isEmpty else { return [start] }
+        return entries.keys.filter {
+            !$0.lexicographicallyPrecedes(start) && $0.lexicographicallyPrecedes(end)
+        }
+        .sorted { $0.lexicographicallyPrecedes($1) }
     }
 
     /// Supports only the comparisons that the scheduler uses: the election's holder, and a key's
@@ -97,6 +109,10 @@ struct SimulatedStore {
         switch compare.target {
         case .create: waitQueues[compare.key]?.first?.token == compare.number
         case .value: self[compare.key] == compare.value
+        case .mod where compare.result == .less:
+            keys(from: compare.key, to: compare.rangeEnd).allSatisfy {
+                entries[$0]?.modified ?? 0 < compare.number
+            }
         case .mod: (entries[compare.key]?.modified ?? 0) == compare.number
         case .version: entries[compare.key] != nil
         default: preconditionFailure("the scheduler does not use this comparison")

@@ -22,6 +22,8 @@ final class SimulatedSystemd {
         var waiters: [(String?) -> Void] = []
         /// The number of its next change of state. A new one cancels the previous one.
         var change = 0
+        /// When its container was started since the last reset.
+        var starts: [Moment] = []
 
         var isRunning: Bool { fact.active != "inactive" && fact.active != "failed" }
     }
@@ -79,6 +81,7 @@ final class SimulatedSystemd {
     // MARK: Requests
 
     func resetFailed(_ name: String) {
+        units[name]?.starts = []
         if units[name]?.fact.active == "failed" { set(name, "inactive", "dead") }
     }
 
@@ -133,6 +136,9 @@ final class SimulatedSystemd {
         units[name]!.running = text
         executed[name, default: []].insert(Hash64.of(Array(text.utf8)))
         set(name, "activating", "start")
+        if let container = world.application?.container(text, of: name) {
+            return run(container, as: name)
+        }
         later(name, world.systemd.around(behavior.start)) { [self] in
             guard !behavior.isBroken, !behavior.alwaysFails(node.name), !isUnlucky() else {
                 fail(name)
@@ -179,6 +185,7 @@ final class SimulatedSystemd {
     /// A unit that had to be killed counts as failed. The states between the two halves of a restart
     /// are not always reported.
     private func finishStop(_ name: String, wasKilled: Bool) {
+        node.host?.remove(name)
         let restarts = !units[name]!.waiters.isEmpty
         if !restarts || world.systemd.coin() {
             wasKilled ? fail(name) : set(name, "inactive", "dead")
@@ -197,8 +204,49 @@ final class SimulatedSystemd {
     /// An injected fault: the unit crashes.
     func crash(_ name: String) {
         guard units[name]?.fact.active == "active" else { return }
+        guard let host = node.host else {
+            units[name]!.change = 0
+            return fail(name)
+        }
+        guard let copy = host.copies.first(where: { $0.unit == name && !$0.role.ends }) else {
+            return
+        }
+        exit(copy.container, as: name, fails: true)
+    }
+
+    // MARK: Containers
+
+    private func run(_ container: Container, as name: String) {
+        units[name]!.starts.removeAll { world.now.since($0) > Limits.startLimit.interval }
+        units[name]!.starts.append(world.now)
+        later(name, world.systemd.around(.milliseconds(500))) { [self] in
+            let end = node.host?.run(container, as: name)
+            if !container.isOneshot {
+                set(name, "active", "running")
+                finishJob(name, nil)
+            }
+            if let end {
+                later(name, end.after) { [self] in exit(container, as: name, fails: end.fails) }
+            }
+        }
+    }
+
+    private func exit(_ container: Container, as name: String, fails: Bool) {
         units[name]!.change = 0
-        fail(name)
+        node.host?.remove(name)
+        if !fails { world.application?.starts.didEnd(container.build, on: node) }
+        if container.restarts(afterFailure: fails) {
+            set(name, "activating", "auto-restart")
+            later(name, .milliseconds(100)) { [self] in
+                units[name]!.starts.count < Limits.startLimit.count ? begin(name) : fail(name)
+            }
+        } else if fails {
+            fail(name)
+        } else {
+            container.remainsAfterExit
+                ? set(name, "active", "exited") : set(name, "inactive", "dead")
+        }
+        finishJob(name, fails ? "the process exited with status 1" : nil)
     }
 
     // MARK: State changes
@@ -214,7 +262,10 @@ final class SimulatedSystemd {
         guard let old = units[name], old.fact != fact else { return }
         units[name]!.fact = fact
         version += 1
-        if !units[name]!.isRunning { units[name]!.running = nil }
+        if !units[name]!.isRunning {
+            units[name]!.running = nil
+            node.host?.remove(name)
+        }
         world.note("\(node.name): '\(name)' is \(active) (\(sub))")
         world.checker.changed(world, node, name, old)
         onUnit?(UnitState(name, fact))

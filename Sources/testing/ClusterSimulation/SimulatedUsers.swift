@@ -19,12 +19,12 @@ final class SimulatedUsers {
     }
 
     func begin() {
-        if world.transfer == nil {
+        if world.scenario.hasUsers {
             for _ in 0..<(world.scenario.fill * world.nodes.count) { start() }
             scheduleAction()
         }
         expireLeases()
-        rebootMachines()
+        if world.application == nil { rebootMachines() }
     }
 
     /// Expires the store's leases periodically.

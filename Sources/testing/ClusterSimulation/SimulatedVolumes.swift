@@ -33,7 +33,7 @@ final class SimulatedVolumes {
     init(_ world: World, _ generator: SeededGenerator) {
         self.world = world
         self.generator = generator
-        isEnabled = self.generator.coin() && world.transfer == nil
+        isEnabled = self.generator.coin() && world.scenario.hasUsers
     }
 
     // MARK: Unit files
@@ -75,10 +75,7 @@ final class SimulatedVolumes {
 
     /// Called when systemd starts a unit's process.
     func willRun(_ unit: String, _ text: String, on node: Node) {
-        if let transfer = world.transfer {
-            node.create([UnitVolume(.stateDirectory, "db")])
-            transfer.write(on: node)
-        }
+        world.transfer?.write(on: node)
         guard isEnabled, let name = try? UnitName(unit), let spec = world.unitSpec(text, of: name)
         else { return }
         let volumes = spec.volumes.map { $0.resolved(for: name) }
@@ -107,7 +104,7 @@ final class SimulatedVolumes {
     }
 
     func willRestore(_ backup: SimulatedStore) {
-        let (now, then) = (records(in: world.store), records(in: backup))
+        let (now, then) = (world.store.volumeRecords, backup.volumeRecords)
         let differing = now.filter { !then.contains($0) } + then.filter { !now.contains($0) }
         forgotten.formUnion(differing.compactMap(\.volume))
     }
@@ -127,10 +124,6 @@ final class SimulatedVolumes {
         }
     }
 
-    private func records(in store: SimulatedStore) -> [VolumeRecord] {
-        store.range(SystemKeys.volumes).compactMap { VolumeRecord(key: $0.key, value: $0.value) }
-    }
-
     private func values<Message: WireMessage>(under prefix: [UInt8]) -> [String: Message] {
         Dictionary(
             uniqueKeysWithValues: world.store.range(prefix).map {
@@ -142,7 +135,7 @@ final class SimulatedVolumes {
     }
 
     private func abandon() {
-        let records = records(in: world.store)
+        let records = world.store.volumeRecords
         let current = records.filter { !$0.abandoned }
         guard !current.isEmpty else { return }
         let record = generator.pick(current)

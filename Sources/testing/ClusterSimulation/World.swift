@@ -21,6 +21,12 @@ final class World {
     private(set) var volumes: SimulatedVolumes!
     /// It takes the place of the users and of their volumes.
     private(set) var transfer: TransferTrial?
+    /// It does too.
+    private(set) var application: ApplicationTrial?
+    /// That of either trial.
+    private(set) var database: SimulatedDatabase!
+    /// How many of the store's changes have been passed on, and from which cluster.
+    private var announced = (changes: 0, cluster: 0)
     let checker = InvariantChecker()
     private var convergence = ConvergenceCache()
     /// Faults have ended, and what was broken is mended.
@@ -47,12 +53,14 @@ final class World {
         for number in 1...scenario.machines {
             nodes.append(Node(self, number, &generator))
         }
+        if options.hasApplication { application = ApplicationTrial(self, options) }
+        database = application?.makeDatabase() ?? transfer?.makeDatabase()
     }
 
     func run() {
         for node in nodes { node.powerOn() }
         users.begin()
-        faultInjector.start()
+        if let application { application.begin() } else { faultInjector.start() }
         volumes.begin()
         transfer?.begin()
         at(Moment.zero + scenario.duration) { [unowned self] in heal() }
@@ -65,13 +73,41 @@ final class World {
             }
         }
         for node in nodes { node.killDaemon() }
-        for node in nodes { node.systemd.dropJobs() }
+        for node in nodes {
+            node.host?.stopDiscovery()
+            node.systemd.dropJobs()
+        }
         // What is planned holds on to those who planned it.
         schedule = Schedule(generator: SeededGenerator(seed: 0, name: ""))
     }
 
     /// Seconds since 1970.
     var clock: UInt64 { Limits.epoch + now.nanoseconds / 1_000_000_000 }
+    var wall: Instant { Instant(nanoseconds: Limits.epoch * 1_000_000_000 + now.nanoseconds) }
+
+    /// Writes to the store without any delay.
+    func commit(_ operations: [Wire::Operation]) {
+        _ = store.transact(TxnRequest(success: operations))
+        storeChanged()
+    }
+
+    /// Passes the store's new changes on to the checks and the watches.
+    func storeChanged() {
+        let old = exchange(&announced, with: (store.changes.count, store.cluster))
+        guard old != announced else { return }
+        let changes = store.changes[old.changes...]
+        for change in changes {
+            database?.observe(change)
+            transfer?.observe(change)
+        }
+        old.cluster == store.cluster ? application?.observe(changes) : application?.didRestore()
+        let groups = old.cluster == store.cluster ? changes.reduce(0) { $0 | $1.key.group } : .max
+        for node in nodes {
+            for replica in node.daemon?.process.replicas ?? [] {
+                replica.storeChanged(from: old.changes, to: announced.changes, in: groups)
+            }
+        }
+    }
 
     func node(_ name: String) -> Node { nodes.first { $0.name == name }! }
 
@@ -120,20 +156,25 @@ final class World {
         note("all faults end")
         isHealed = true
         faultInjector.heal()
-        if transfer == nil { users.heal() }
+        if scenario.hasUsers { users.heal() }
         watch(since: now, calm: now, seen: store.changes.count)
     }
 
     /// Looks each second whether all is as it should be, and stays so.
     private func watch(since start: Moment, calm: Moment, seen: Int) {
         after(.seconds(1)) { [unowned self] in
-            let trouble = transfer == nil ? convergence.divergence(self) : transfer?.divergence
-            let isCalm = trouble == nil && checker.isQuiet(self, since: seen)
+            let trouble =
+                scenario.hasUsers
+                ? convergence.divergence(self)
+                : transfer?.divergence ?? application?.outcomes.divergence
+            let isCalm =
+                trouble == nil && (!scenario.hasUsers || checker.isQuiet(self, since: seen))
             let calm = isCalm ? calm : now
             if now.since(calm) >= Limits.rest || transfer != nil && trouble == nil {
                 counters.convergenceTime = calm.since(start)
                 isOver = true
-            } else if now.since(start) > Limits.convergence {
+            } else if now.since(start) > (application == nil ? Limits.convergence : Limits.lastHalt)
+            {
                 fail("the cluster does not converge: \(trouble ?? "records keep changing")")
             } else {
                 watch(since: start, calm: calm, seen: store.changes.count)

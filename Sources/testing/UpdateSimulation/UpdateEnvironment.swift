@@ -44,6 +44,20 @@ package protocol UpdateEnvironment: AnyObject {
     func didBoot(_ machine: String, release: Int)
 }
 
+extension RebootSurvey {
+    /// What martlet-update reads before a reboot. The view needs its `store`.
+    package init(of machine: String, in view: ClusterView, hasData: (String) -> Bool) {
+        self.init()
+        voters = view.store?.voters(on: view.machines) ?? []
+        lock = view.rebootLocks[machine]
+        instances = view.instances.values.sorted { ($0.unit, $0.machine) < ($1.unit, $1.machine) }
+        for (unit, places) in view.locations {
+            assignments[unit] = places.first { $0.machine == machine }?.assignment?.target
+        }
+        unitsWithData = Set(assignments.keys.filter(hasData))
+    }
+}
+
 extension World: UpdateEnvironment {
     func cluster(seenBy name: String) -> ClusterView? { hasStore && isOnline(name) ? cluster : nil }
     func isOnline(_ name: String) -> Bool { machine(name).isOnline }

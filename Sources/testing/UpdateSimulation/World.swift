@@ -314,16 +314,12 @@ final class World {
     }
 
     func survey(for machine: String) -> RebootSurvey {
-        var survey = RebootSurvey()
-        survey.voters = storeReport.voters(on: cluster.machines) ?? []
-        survey.lock = cluster.rebootLocks[machine]
-        survey.instances = cluster.instances.values.map {
-            rolloutBug == .minimumsIgnored ? RolloutBug.withoutMinimum($0) : $0
-        }.sorted { ($0.unit, $0.machine) < ($1.unit, $1.machine) }
-        for (unit, places) in cluster.locations {
-            survey.assignments[unit] = places.first { $0.machine == machine }?.assignment?.target
+        var view = cluster
+        view.store = storeReport
+        var survey = RebootSurvey(of: machine, in: view) { $0.hasPrefix("db") }
+        if rolloutBug == .minimumsIgnored {
+            survey.instances = survey.instances.map(RolloutBug.withoutMinimum)
         }
-        survey.unitsWithData = Set(survey.assignments.keys.filter { $0.hasPrefix("db") })
         return survey
     }
 }

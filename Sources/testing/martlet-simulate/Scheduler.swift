@@ -12,6 +12,19 @@ struct SchedulerFlags: ParsableArguments {
                 + "failures, hung units and store outages."))
     var scheduler = false
 
+    @Flag(
+        help: ArgumentHelp(
+            "Simulate a Compose project instead, under overlapping deployments, rollouts, drains and "
+                + "volume moves, with the faults of --scheduler."))
+    var application = false
+
+    @Option(
+        help: ArgumentHelp(
+            "With --application: plant a bug that the checks must find.", valueName: "bug"))
+    var plant: ApplicationBug?
+
+    var isChosen: Bool { scheduler || application }
+
     @Option(
         help: ArgumentHelp(
             "Number of machines. Default: chosen by the seed, or 10000 with --large.",
@@ -29,9 +42,16 @@ struct SchedulerFlags: ParsableArguments {
 
     func validate() throws {
         guard units > 0 else { throw ValidationError("--units must be at least 1") }
-
+        guard plant == nil || application else {
+            throw ValidationError("--plant requires --application")
+        }
+        guard !scheduler || !application else {
+            throw ValidationError("--scheduler and --application cannot be combined")
+        }
     }
 }
+
+extension ApplicationBug: ExpressibleByArgument {}
 
 extension Simulate {
     func runClusters() throws {
@@ -58,7 +78,7 @@ extension Simulate {
         }
         if !hash {
             print(
-                "\(counted(seeds, "run")) from seed \(seed), \(simulated) simulated seconds, \(total.words): "
+                "\(counted(seeds, "run")) from seed \(seed), \(simulated) simulated seconds, \(total.words(cluster)): "
                     + (broken == 0 ? "all checks passed" : "\(broken) failed"))
         }
         if broken > 0 { throw ExitCode(1) }
@@ -68,6 +88,7 @@ extension Simulate {
         var options = ClusterSimulation.Options(seed: seed)
         options.machines = cluster.machines
         options.duration = ticks.map { .milliseconds($0) }
+        (options.hasApplication, options.applicationBug) = (cluster.application, cluster.plant)
         options.without = without
         options.trace = trace ? { print($0) } : nil
         return options
@@ -77,7 +98,7 @@ extension Simulate {
         print(
             "seed \(report.seed): trace \(Hex.id(report.hash)), \(report.machines) machines, "
                 + "\(report.simulated) s, converged after \(report.counters.convergenceTime.nanoseconds / 1_000_000_000)"
-                + " s, \(report.counters.words)")
+                + " s, \(report.counters.words(cluster))")
         fflush(nil)
     }
 
@@ -88,8 +109,14 @@ extension Simulate {
 }
 
 extension ClusterSimulation.Counters {
-    fileprivate var words: String {
-        "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
+    fileprivate func words(_ flags: SchedulerFlags) -> String {
+        guard !flags.application else {
+            return
+                "\(events) events, \(faults) faults, \(restores) restores, \(userActions) orders, "
+                + "\(deployments) deployments, \(rollouts) rollouts, \(rollbacks) rollbacks, "
+                + "\(handovers) volume handovers, \(endings) runs to an end"
+        }
+        return "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
             + "\(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "
             + "\(assignments) assignments, \(releases) releases, \(starts) starts, \(stops) stops, "
             + "\(startsWithData) starts with data, \(abandonments) volumes abandoned"

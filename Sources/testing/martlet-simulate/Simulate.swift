@@ -37,6 +37,7 @@ struct Simulate: ParsableCommand {
               martlet-simulate --recording ./m1.rec --recording ./m2.rec --trace
               martlet-simulate --history ./history.jsonl
               martlet-simulate --scheduler --seeds 100
+              martlet-simulate --application --seeds 100
               martlet-simulate --update machine --power-cuts 1000000
               martlet-simulate --large --machines 10000 --units 1000000
             """)
@@ -72,7 +73,9 @@ struct Simulate: ParsableCommand {
     @Option(help: ArgumentHelp("Maximum number of client operations.", valueName: "count"))
     var operations: Int?
 
-    @Option(help: ArgumentHelp("Disable a fault. Can be repeated.", valueName: "fault"))
+    @Option(
+        help: ArgumentHelp(
+            "Disable a fault, or an order of --application. Can be repeated.", valueName: "fault"))
     var without: [String] = []
 
     @Option(
@@ -172,8 +175,9 @@ struct Simulate: ParsableCommand {
         guard !countsCoverage || seeds > 1 || budget != nil else {
             throw ValidationError("--coverage requires a limit: --budget or --seeds")
         }
-        let faults = cluster.scheduler ? ClusterSimulation.faults : Simulation.faults
-        let isKnown = cluster.scheduler ? faults.contains : Simulation.isFault
+        let actions = cluster.application ? ClusterSimulation.actions : []
+        let faults = cluster.isChosen ? ClusterSimulation.faults + actions : Simulation.faults
+        let isKnown = cluster.isChosen ? faults.contains : Simulation.isFault
         for fault in without where !isKnown(fault) {
             throw ValidationError(
                 "--without: unknown fault '\(fault)'; valid faults: "
@@ -193,7 +197,7 @@ struct Simulate: ParsableCommand {
     func run() throws {
         if let scenario = updates.update { return try runUpdates(scenario) }
         if cluster.large { return measureLarge() }
-        if cluster.scheduler { return try runClusters() }
+        if cluster.isChosen { return try runClusters() }
         guard history.isEmpty else { return try checkHistories() }
         guard recording.isEmpty else { return try replayRecordings() }
         if benchmark { return measure() }

@@ -1,6 +1,7 @@
 import Base
 import ClusterModel
 import Simulation
+import UnitFiles
 import VolumeControl
 import Volumes
 import Wire
@@ -34,22 +35,16 @@ extension ClusterSimulation {
     }
 }
 
-/// Plays the operator and the database of a `Transfer`. It checks on the machines that there are never
-/// two writers, and that each has all earlier writes unless a promotion was ordered.
+/// Plays the operator of a `Transfer`, and checks on the machines that there are never two writers.
 final class TransferTrial {
     static let unit = "db.service"
 
     let plan: ClusterSimulation.Transfer
     private unowned let world: World
     private var generator: SeededGenerator
-    /// The number of the last write, which stands for the whole content of a copy.
-    private var latest = 1
-    /// The contents that a promotion has put in place.
-    private var promoted: Set<Int> = []
     private var (source, target) = ("m4", "m5")
     /// Nil until the operation has been asked for.
     private var steps: Int?
-    private var seen = 0
 
     init(_ plan: ClusterSimulation.Transfer, _ world: World, _ generator: SeededGenerator) {
         (self.plan, self.world, self.generator) = (plan, world, generator)
@@ -62,8 +57,7 @@ final class TransferTrial {
     }
 
     private func put(_ key: [UInt8], _ value: some WireMessage) {
-        _ = world.store.commit([.put(key, value.encoded)])
-        world.storeChanged()
+        world.commit([.put(key, value.encoded)])
     }
 
     func begin() {
@@ -78,7 +72,7 @@ final class TransferTrial {
             "[Service]\nExecStart=/bin/db\nStateDirectory=db\n[X-Martlet]\nStandby=\(option)\n"
         let record = VolumeRecord(
             name: "db", kind: .stateDirectory, unit: Self.unit, machine: source, machineID: "id-4")
-        world.node(source).disk.current = latest
+        world.database.open(on: world.node(source))
         put(record.key, record)
         put(SystemKeys.units + Self.unit.utf8, UnitWish(text: text, target: .launched))
         keepWriting()
@@ -86,6 +80,12 @@ final class TransferTrial {
     }
 
     // MARK: The database
+
+    func makeDatabase() -> SimulatedDatabase {
+        SimulatedDatabase(
+            world, unit: Self.unit, volume: UnitVolume(.stateDirectory, "db"),
+            promotesItself: [.automaticPromotion, .random].contains(plan.kind))
+    }
 
     private var writers: [Node] {
         world.nodes.filter { $0.systemd.units[Self.unit]?.running != nil }
@@ -100,13 +100,7 @@ final class TransferTrial {
         if let other = writers.first(where: { $0 !== node }) {
             return world.fail("two writers: \(node.name) and \(other.name)")
         }
-        guard let content = node.disk.current, content == latest || promoted.contains(content)
-        else {
-            return world.fail("the unit runs on \(node.name) with a stale or empty copy")
-        }
-        promoted.remove(content)
-        latest += 1
-        node.disk.current = latest
+        world.database.open(on: node)
     }
 
     // MARK: The operator
@@ -128,7 +122,7 @@ final class TransferTrial {
         }
         if kind == .move || kind == .reboot { steps = 0 }
         switch kind {
-        case .move: submit(try? request?.move(to: target))
+        case .move: world.database.submit(try? request?.move(to: target))
         case .reboot:
             guard world.store.range(SystemKeys.reboots).isEmpty else { return }
             put(SystemKeys.reboots + source.utf8, RebootRecord(asked: world.clock * 1_000_000_000))
@@ -143,48 +137,17 @@ final class TransferTrial {
         world.after(.seconds(20)) { [unowned self] in
             steps = 0
             guard promotes else { return }
-            submit(
+            world.database.submit(
                 try? VolumeRequest("db", namespace: nil, machine: nil, in: view).promote(from: nil)
                     .0)
         }
     }
 
-    private func submit(_ draft: VolumeOperation?) {
-        guard var operation = draft, operation.id == 0 else { return }
-        (operation.id, operation.cluster) = (world.now.nanoseconds, VolumeHost.cluster)
-        put(operation.key, operation)
-    }
-
     // MARK: Steps
 
-    func storeChanged() {
-        for change in world.store.changes[exchange(&seen, with: world.store.changes.count)...] {
-            observe(change)
-            let isStep = [
-                VolumeTransfers.stepKey, SystemKeys.volumeReports, SystemKeys.assignments,
-            ]
-            if isStep.contains(where: change.key.starts(with:)) { step() }
-        }
-    }
-
-    private func observe(_ change: SimulatedStore.Change) {
-        var transfers = VolumeTransfers()
-        transfers.apply(change.key, change.value)
-        guard let operation = transfers.operations.first else { return }
-        world.note("\(operation.kind): \(operation.activity)")
-        guard operation.phase == .starting, operation.reason.isEmpty else { return }
-        world.count(\.handovers)
-        let current = view.volumes?.filter { !$0.abandoned }.map(\.machine)
-        if current != [operation.target] {
-            world.fail("the current copies are on \(current ?? [])")
-        }
-        guard operation.kind == .promote, let content = world.node(operation.target).disk.current
-        else { return }
-        guard !operation.automatic || [.automaticPromotion, .random].contains(plan.kind) else {
-            return world.fail("a copy is promoted without an order")
-        }
-        // The former current copy is stale from now on.
-        (promoted, latest) = ([content], latest + 1)
+    func observe(_ change: SimulatedStore.Change) {
+        let steps = [VolumeTransfers.stepKey, SystemKeys.volumeReports, SystemKeys.assignments]
+        if steps.contains(where: change.key.starts(with:)) { step() }
     }
 
     func step() {

@@ -1,0 +1,213 @@
+import Base
+import ClusterModel
+import Projects
+import Records
+import RolloutEngine
+import Simulation
+import UpdateSimulation
+import VolumeControl
+import Volumes
+import Wire
+
+/// What is done to the project and its machines. The case names are values of `--without`.
+enum OperatorAction: CaseIterable {
+    /// `compose up` with new images, of which some are bad; with other replicas; naming the one-off.
+    case deploy, scale, rerun
+    case drain, reboot
+    /// The database's volume moves, or its standby copy replaces a machine that is off.
+    case move, promote
+    /// A rollout of the new release or cloud-config, and that release at the machines' source.
+    case release, config, source
+    case pause
+    /// The images that are marked as unused become old enough to be collected.
+    case collect
+}
+
+/// Gives orders through the plans that the commands use, without waiting for earlier ones to end.
+final class ApplicationOperator {
+    private unowned let trial: ApplicationTrial
+    private var generator: SeededGenerator
+    /// The ID of the last deployment of the whole file.
+    private var deployment: UInt64?
+    private var rolledOut: Set<RolloutKind> = []
+    private var resumedHalts = 0
+
+    private var world: World { trial.world }
+
+    init(_ trial: ApplicationTrial) {
+        self.trial = trial
+        generator = SeededGenerator(seed: trial.generator.next(), name: "operator")
+    }
+
+    /// Whether the cluster says that it runs the file as it is now.
+    var isFileDeployed: Bool {
+        trial.view.projects[DrawnProject.name].map { $0.id == deployment && $0.phase == .deployed }
+            == true
+    }
+
+    func begin() {
+        world.commit(trial.hosts.flatMap(\.registration))
+        deployFirst()
+    }
+
+    /// Faults and other orders begin when the project works.
+    private func deployFirst() {
+        world.after(.seconds(1)) { [unowned self] in
+            if deployment == nil, trial.calm > .zero { up() }
+            guard isFileDeployed else { return deployFirst() }
+            world.faultInjector.start()
+            scheduleAction()
+        }
+    }
+
+    private func scheduleAction() {
+        world.after(generator.around(world.scenario.think)) { [unowned self] in
+            if world.store.unavailableSince == nil {
+                resume()
+                if !world.isHealed,
+                    let action = world.scenario.actions.randomElement(using: &generator)
+                {
+                    perform(action, on: generator.pick(world.nodes))
+                }
+            }
+            scheduleAction()
+        }
+    }
+
+    private func perform(_ action: OperatorAction, on node: Node) {
+        world.count(\.userActions)
+        world.note("user: \(action) (\(node.name))")
+        switch action {
+        case .deploy, .scale, .rerun: deploy(action)
+        case .drain:
+            let mark = MachineMark(cordoned: true, draining: true)
+            world.commit([.put(SystemKeys.machineMarks + node.name.utf8, mark.encoded)])
+        case .reboot: trial.host(node).updater.requestReboot()
+        case .move: world.database.submit(try? volume?.move(to: node.name))
+        case .promote: promote()
+        case .release: rollOut(.release, from: node)
+        case .config: rollOut(.config, from: node)
+        case .source: trial.updates.offered = 2
+        case .pause: control(.pause, generator.pick(RolloutKind.allCases))
+        case .collect: ageImages()
+        }
+    }
+
+    /// Ends some drains and pauses. A halted rollout gets one more try after the faults.
+    private func resume() {
+        for name in trial.view.marks.keys.sorted() where world.isHealed || generator.once(in: 3) {
+            world.note("user: uncordon \(name)")
+            world.commit([.delete(SystemKeys.machineMarks + name.utf8)])
+        }
+        for kind in RolloutKind.allCases {
+            guard let rollout = trial.view.active(kind), willResume(rollout) else { continue }
+            if rollout.phase == .halted, world.isHealed { resumedHalts += 1 }
+            control(.resume(skipping: []), kind)
+        }
+    }
+
+    func willResume(_ rollout: ReleaseRollout) -> Bool {
+        rollout.phase == .paused || rollout.phase == .halted && resumedHalts == 0
+    }
+
+    // MARK: The project
+
+    private func deploy(_ action: OperatorAction) {
+        // Each order to run something that ends has an image of its own, except for `rerun`.
+        for role in trial.project.roles
+        where trial.project.current[role]?.defect != nil || role.ends && !isFileDeployed {
+            trial.project.rebuild(role)
+        }
+        if action == .scale { trial.project.webReplicas = generator.draw(1...3) }
+        for role in trial.project.roles where action == .deploy && generator.once(in: 3) {
+            let defect: Defect = role.hasCheck && generator.coin() ? .failsItsCheck : .exitsAtOnce
+            trial.project.rebuild(
+                role, defect: role != .seed && generator.once(in: 6) ? defect : nil)
+        }
+        up(naming: action == .rerun ? trial.project.current[.seed] : nil)
+    }
+
+    private func up(naming named: Build? = nil) {
+        let builds = trial.project.roles.compactMap { trial.project.current[$0] }
+        world.note(
+            "user: up "
+                + builds.map { "\($0.role) \($0.number)\($0.defect.map { " (\($0))" } ?? "")" }
+                .joined(separator: ", "))
+        push(builds)
+        var request = trial.project.request(with: trial.bug)
+        if let named {
+            request.named = [named.role.rawValue]
+            request.select(request.named)
+        }
+        let wasDeployed = isFileDeployed
+        deployment = nil
+        guard
+            let plan = try? DeploymentPlan(
+                request, trial.view, id: generator.next(), at: world.wall)
+        else { return }
+        if let named { trial.starts.allowRerun(of: named) }
+        if named == nil || wasDeployed { deployment = plan.record.id }
+        world.commit(plan.writes.compactMap(\.operation))
+    }
+
+    /// The members keep all blobs.
+    private func push(_ builds: [Build]) {
+        let inventory = BlobInventory(blobs: trial.project.builds.flatMap(\.blob)).encoded
+        let images = builds.map { build -> Wire::Operation in
+            let platform = ImagePlatform(manifest: ImageBlob(sha256: build.blob, size: 1))
+            return .put(build.key.key, PushedImage(platforms: [platform], isBuild: true).encoded)
+        }
+        world.commit(
+            images + trial.members.map { .put(BlobHolder($0.name, isWorker: false).key, inventory) }
+        )
+    }
+
+    private func ageImages() {
+        for build in trial.project.builds {
+            guard var image = trial.view.pushedImages.images[build.key], image.unusedSince != 0
+            else { continue }
+            image.unusedSince = 1
+            world.commit([.put(build.key.key, image.encoded)])
+        }
+    }
+
+    // MARK: The volume
+
+    private var volume: VolumeRequest? {
+        try? VolumeRequest(
+            DrawnProject.volume, namespace: DrawnProject.name, machine: nil, in: trial.view)
+    }
+
+    /// The command warns that the machine must be off, and not only cut off.
+    private func promote() {
+        guard let volume, !world.node(volume.group.machine).hasPower else { return }
+        world.database.submit(try? volume.promote(from: nil).0)
+    }
+
+    // MARK: Rollouts
+
+    private func rollOut(_ kind: RolloutKind, from node: Node) {
+        guard !rolledOut.contains(kind), node.isConnected else { return }
+        var (options, release) = (RolloutPlan.Options(), RolloutPlan.Release(version: "2"))
+        (options.soak, release.content) = (Limits.soak, "2")
+        let config = ConfigChange(jobSeconds: 5, confirmationSeconds: 30, selector: "all")
+        let plan = RolloutPlan(
+            kind == .release
+                ? .release(release) : .config(config, machines: world.nodes.map(\.name)),
+            options, trial.surveyedView, at: world.wall)
+        guard let rollout = try? plan.rollout(at: world.wall) else {
+            return world.note("user: the rollout is refused: \(plan.blockers)")
+        }
+        if kind == .release { trial.host(node).updater.receive(release: 2) }
+        rolledOut.insert(kind)
+        world.commit(rollout.writes)
+    }
+
+    private func control(_ control: RolloutControl, _ kind: RolloutKind) {
+        guard let rollout = try? control.apply(to: kind, in: trial.view, at: world.wall) else {
+            return
+        }
+        world.note("user: \(control.verb) the rollout of the \(kind)")
+        world.commit(rollout.writes)
+    }
+}

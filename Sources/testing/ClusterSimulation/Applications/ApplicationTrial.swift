@@ -1,0 +1,126 @@
+import Base
+import ClusterModel
+import Simulation
+import UnitFiles
+import Wire
+
+/// A run in which all of the leader's controllers work on one Compose project.
+///
+/// `ApplicationOperator` gives the orders. `ApplicationHost` and `SimulatedUpdates` are the rest of each
+/// machine. `StartChecks` and `OutcomeChecks` judge by what runs on the machines and by `DrawnProject`.
+final class ApplicationTrial {
+    unowned let world: World
+    let bug: ApplicationBug?
+    var generator: SeededGenerator
+    var project: DrawnProject
+    /// What the store has at this moment.
+    private(set) var view = ClusterView()
+    private(set) var hosts: [ApplicationHost] = []
+    private(set) lazy var user = ApplicationOperator(self)
+    private(set) lazy var updates = SimulatedUpdates(self)
+    private(set) lazy var starts = StartChecks(self)
+    private(set) lazy var outcomes = OutcomeChecks(self)
+    /// When the store, the leader or any machine was last out of touch.
+    private var lastDisturbance = Moment.zero
+    private var hasQuorum = true
+    private var containers: [String: Container] = [:]
+
+    init(_ world: World, _ options: ClusterSimulation.Options) {
+        (self.world, bug) = (world, options.applicationBug)
+        generator = SeededGenerator(seed: options.seed, name: "cluster.application")
+        project = DrawnProject(machines: world.nodes.count, &generator)
+        view.volumes = []
+        hosts = world.nodes.map { ApplicationHost($0, self) }
+    }
+
+    func makeDatabase() -> SimulatedDatabase {
+        SimulatedDatabase(
+            world, unit: "\(DrawnProject.name):db.service",
+            volume: UnitVolume(.podman, DrawnProject.volume),
+            promotesItself: project.promotesItself)
+    }
+
+    func begin() {
+        world.note(project.text)
+        user.begin()
+        tick()
+    }
+
+    func host(_ node: Node) -> ApplicationHost { hosts[node.number - 1] }
+    func host(_ name: String) -> ApplicationHost { host(world.node(name)) }
+
+    /// For so long, every machine could hear the leader and report to it.
+    var calm: Instant.Span { world.now.since(lastDisturbance) }
+
+    func container(_ text: String, of unit: String) -> Container {
+        if let known = containers[text] { return known }
+        containers[text] = Container(text, of: world.unitName(unit), among: project.builds)
+        return containers[text]!
+    }
+
+    private func tick() {
+        followQuorum()
+        let hasLeader = world.nodes.contains { $0.daemon?.dispatcher?.leadership != nil }
+        if !hasLeader || !hosts.allSatisfy(\.isInTouch) { lastDisturbance = world.now }
+        for host in hosts where host.node.hasPower { host.tick() }
+        if project.roles.contains(.cache),
+            let rollout = view.configRollout.flatMap({ bug?.corrupt($0) })
+        {
+            world.commit([.put(rollout.kind.key, rollout.encoded)])
+        }
+        starts.tick()
+        outcomes.tick()
+        world.after(.seconds(1)) { [unowned self] in tick() }
+    }
+
+    // MARK: The store
+
+    var members: ArraySlice<Node> { world.nodes.prefix(world.nodes.count < 3 ? 1 : 3) }
+
+    private func followQuorum() {
+        let had = exchange(
+            &hasQuorum, with: members.count(where: \.isConnected) > members.count / 2)
+        if !hasQuorum { world.store.becomeUnavailable(at: world.now) }
+        if hasQuorum, !had { world.faultInjector.openStore() }
+    }
+
+    /// What `StoreSurvey` would find.
+    var storeReport: StoreReport {
+        let leader = world.store.unavailableSince == nil ? members.first(where: \.isConnected) : nil
+        return StoreReport(
+            members.map { node in
+                var status = StatusResponse(
+                    header: ResponseHeader(clusterID: world.store.clusterID), name: node.name)
+                status.role = node === leader ? .leader : .follower
+                status.leaderID = UInt64(leader?.number ?? 0)
+                var member = StoreReport.Member(
+                    id: UInt64(node.number), name: node.name,
+                    response: node.isConnected
+                        ? .status(status, at: node.name) : .unreachable("timeout"))
+                member.peerAddress = "\(node.record.address):2380"
+                return member
+            })
+    }
+
+    /// The view as a command reads it.
+    var surveyedView: ClusterView {
+        var view = view
+        view.store = storeReport
+        return view
+    }
+
+    func observe(_ changes: ArraySlice<SimulatedStore.Change>) {
+        for change in changes {
+            view.apply(KeyValue(key: change.key, modRevision: change.revision), change.value)
+        }
+        starts.noteAbsences()
+        outcomes.storeChanged()
+    }
+
+    func didRestore() {
+        for kind in RecordKind.allCases { view.removeAll(kind) }
+        for pair in world.store.range([]) { view.apply(pair, pair.value) }
+        lastDisturbance = world.now
+        outcomes.didRestore()
+    }
+}

@@ -1,0 +1,131 @@
+import Base
+import ClusterModel
+import Scheduling
+import Simulation
+import Wire
+
+/// Judges each start of a container: no second copy of a singleton, and no second run of what has ended.
+final class StartChecks {
+    private struct Ending {
+        let build: Build
+        let machine: String
+        let time: Moment
+        /// The store's count of changes when the cluster had had the time to record it.
+        var recorded: Int?
+    }
+
+    /// A unit that a machine had when the cluster lost that machine.
+    private struct Stranded {
+        unowned let host: ApplicationHost
+        let unit: String
+        var lastOutOfTouch: Moment
+    }
+
+    private unowned let trial: ApplicationTrial
+    private var endings: [Ending] = []
+    private var reruns: [Build] = []
+    private var stranded: [Stranded] = []
+
+    private var world: World { trial.world }
+
+    init(_ trial: ApplicationTrial) { self.trial = trial }
+
+    func willRun(_ build: Build, as unit: String, on host: ApplicationHost) {
+        if trial.project.isSingleton(build.role) { checkAlone(build.role, as: unit, on: host) }
+        if build.role.ends { checkFirstRun(of: build, as: unit, on: host) }
+        // A restore loses the images that were pushed after its backup.
+        if trial.view.pushedImages.images[build.key] == nil, world.store.cluster == 0,
+            isAssigned(unit, to: host), host.isInTouch
+        {
+            world.fail("the image of '\(unit)' was collected while \(host.node.name) needs it")
+        }
+    }
+
+    func tick() {
+        for index in stranded.indices where !stranded[index].host.isInTouch {
+            stranded[index].lastOutOfTouch = world.now
+        }
+        stranded.removeAll { min(world.now.since($0.lastOutOfTouch), trial.calm) > Limits.reaction }
+        for index in endings.indices
+        where endings[index].recorded == nil
+            && min(world.now.since(endings[index].time), trial.calm) > Limits.reaction
+        {
+            endings[index].recorded = world.store.changes.count
+        }
+    }
+
+    // MARK: One replica means one
+
+    func noteAbsences() {
+        guard trial.view.machines.count < trial.hosts.count else { return }
+        for host in trial.hosts where trial.view.machines[host.node.name] == nil {
+            for unit in host.node.notes.keys.sorted() where !isStranded(unit, on: host) {
+                stranded.append(Stranded(host: host, unit: unit, lastOutOfTouch: world.now))
+            }
+        }
+    }
+
+    private func isStranded(_ unit: String, on host: ApplicationHost) -> Bool {
+        stranded.contains { $0.host === host && $0.unit == unit }
+    }
+
+    private func isAssigned(_ unit: String, to host: ApplicationHost) -> Bool {
+        let stored = world.store[SystemKeys.assignments(of: host.node.name) + unit.utf8]
+        return Assignment(stored: stored)?.target == .running
+    }
+
+    /// The machine was lost, and cannot know yet that the unit has gone elsewhere.
+    private func isUninformed(_ host: ApplicationHost, about unit: String) -> Bool {
+        isStranded(unit, on: host) && !(host.isInTouch && isAssigned(unit, to: host))
+    }
+
+    private func checkAlone(_ role: Role, as unit: String, on host: ApplicationHost) {
+        for other in trial.hosts {
+            for copy in other.copies where copy.role == role {
+                let isCutOff = isStranded(copy.unit, on: other) || isUninformed(host, about: unit)
+                if other !== host, isCutOff, !trial.project.isExclusive(role) { continue }
+                world.fail(
+                    "a second copy of '\(role)' starts on \(host.node.name), beside that on \(other.node.name)"
+                )
+            }
+        }
+    }
+
+    // MARK: What has ended stays ended
+
+    func allowRerun(of build: Build) { reruns.append(build) }
+
+    func didEnd(_ build: Build, on node: Node) {
+        world.count(\.endings)
+        endings.append(Ending(build: build, machine: node.name, time: world.now))
+    }
+
+    func didPowerOff(_ node: Node) {
+        endings.removeAll { $0.machine == node.name && $0.recorded == nil }
+    }
+
+    /// The backup does not know of later ends, and may bring back an order to run again.
+    func willRestore(_ backup: SimulatedStore) {
+        let lost = endings.filter { $0.recorded ?? .max > backup.changes.count }.map(\.build)
+        endings.removeAll { lost.contains($0.build) }
+    }
+
+    private func checkFirstRun(of build: Build, as unit: String, on host: ApplicationHost) {
+        if let order = reruns.firstIndex(of: build), endings.contains(where: { $0.build == build })
+        {
+            reruns.remove(at: order)
+            return endings.removeAll { $0.build == build }
+        }
+        let isUndisturbed = { [self] (ending: Ending) in
+            trial.calm > world.now.since(ending.time) + Limits.reaction
+        }
+        guard
+            let ending = endings.first(where: {
+                $0.build == build && ($0.recorded != nil || isUndisturbed($0))
+            }),
+            !isUninformed(host, about: unit)
+        else { return }
+        world.fail(
+            "'\(build.role)' runs again on \(host.node.name), after it ended on \(ending.machine)")
+    }
+}
