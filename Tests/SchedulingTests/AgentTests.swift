@@ -77,6 +77,19 @@ private func running() -> AgentHarness {
         #expect(harness.files.isEmpty && harness.calls[.deleteReport(unit)] != nil)
     }
 
+    @Test(arguments: [false, true]) func aRestoredSingletonWaitsForTheLeader(isWithdrawn: Bool) {
+        var harness = AgentHarness()
+        harness.send(.store(.clusterChanged))
+        harness.assign(unit, "[Service]\n[X-Lifecycle]\nOverlap=no")
+        harness.assign("b.service")
+        harness.run("b.service")
+        harness.wait(19)
+        #expect(harness.takeJobs() == ["start b.service"])
+        if isWithdrawn { harness.assign(unit, "", .gone) }
+        harness.wait(1)
+        #expect(harness.takeJobs().contains("start \(unit)") != isWithdrawn)
+    }
+
     @Test func aLateRemovalSparesTheReportOfTheNextAssignment() {
         var harness = running()
         harness.assign(unit, "", .gone)

@@ -37,6 +37,9 @@ package enum Limits {
     static let containerStall = Instant.Span.seconds(10)
     static let containerSample = Instant.Span.milliseconds(100)
 
+    /// After a restore, the leases in the backup expire, a leader is elected and all machines report.
+    package static let restoreDelay = Instant.Span.seconds(20)
+
     static let fenceTTL: Int64 = 15
     static let fenceInterval = Instant.Span.seconds(3)
     static let fenceRetry = Instant.Span.seconds(1)

@@ -39,7 +39,6 @@ package enum StoreRequest: Equatable, Sendable {
     /// Answered by `elected`.
     case campaign(name: [UInt8], lease: Int64, value: [UInt8])
     /// The others are answered by `done`.
-    case delete([UInt8])
     case keepAlive(LeaseKeepAliveRequest)
     case revoke(lease: Int64)
     case lock(name: [UInt8], lease: Int64)

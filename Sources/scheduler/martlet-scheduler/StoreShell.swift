@@ -97,8 +97,6 @@ final class StoreShell<Call: Hashable & Sendable> {
             return client.range(request, policy, then: reply { .range($0) }).cancel
         case .transact(let request):
             return client.transact(request, policy, then: reply { .committed($0.succeeded) }).cancel
-        case .delete(let key):
-            return client.delete(DeleteRangeRequest(key: key), policy, then: reply()).cancel
         case .grant(let ttl, let id):
             let request = LeaseGrantRequest(ttl: ttl, id: id)
             return client.grant(

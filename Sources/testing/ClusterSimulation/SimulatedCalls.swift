@@ -89,7 +89,6 @@ extension SimulatedStore {
         case .scan(let prefix): return .pairs(range(prefix))
         case .range(let request): return .range(respond(to: request))
         case .transact(let request): return .committed(transact(request))
-        case .delete(let key): _ = commit([.delete(key)])
         case .grant(let ttl, let id):
             let lease = grant(seconds: UInt64(ttl), id: id == 0 ? nil : id, at: now)
             return lease.map { .granted(lease: $0, ttl: ttl) } ?? .failed(.leaseExists, "it exists")

@@ -53,7 +53,7 @@ package struct Agent: Core {
     package var due: Instant {
         min(
             canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
-            assignments.nextRetry, reports.due)
+            assignments.nextRetry, assignments.restoreDelay.end, reports.due)
     }
 
     private var canPlan: Bool {
@@ -109,6 +109,7 @@ package struct Agent: Core {
         if registration.due <= now { registration.attempt(at: now, &effects) }
         if storeDeadline <= now { runWithoutStore() }
         if assignments.nextRetry <= now { retryRemovals(at: now) }
+        if assignments.restoreDelay.end <= now { endRestoreDelay() }
         if canPlan, nextPlan <= now { plan(at: time) }
         if fence.due <= now { fence.tick(at: now, &effects) }
         reports.setPulls(jobs.pulls, at: now)
@@ -164,6 +165,7 @@ package struct Agent: Core {
         case .clusterChanged:
             registration.leaseLost(at: now, &effects)
             fence.clusterChanged(at: now, &effects)
+            assignments.restoreDelay.begin(at: now)
             if registration.isAdmitted { readAssignmentsAgain() }
         }
     }

@@ -15,6 +15,7 @@ struct Assignments {
     var retries: [(unit: String, due: Instant)] = []
     /// Removals that are confirmed when the unit's lock has been released.
     var awaitingUnlock: Set<String> = []
+    var restoreDelay = RestoreDelay()
 
     var nextRetry: Instant { retries.first?.due ?? .never }
 }
@@ -50,6 +51,7 @@ extension Agent {
                 "'\(name)' runs here, but the store has no assignment for it; leaving it running")
         }
         reconciler.keep(only: names)
+        assignments.restoreDelay.dropAll()
         for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
         for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
         (hasAssignments, awaitingStore) = (true, [])
@@ -64,6 +66,7 @@ extension Agent {
 
     private mutating func remove(_ name: String) {
         assignments.unchecked[name] = nil
+        assignments.restoreDelay.drop(name)
         if assignments.rejected.remove(name) != nil { publish(nil, of: name) }
         reconciler.missing(name)
     }
@@ -86,8 +89,18 @@ extension Agent {
         guard reconciler.runtimeOptions(of: name) == nil else {
             return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
         }
+        guard !assignments.restoreDelay.holds(assignment, of: name) else {
+            return effects.log(
+                .info, "delaying '\(name)': the store was restored, and it may run elsewhere")
+        }
         assignments.unchecked[name] = (assignment, isFromSnapshot)
         effects.append(.file(.findHostUnit(name)))
+    }
+
+    mutating func endRestoreDelay() {
+        for (name, assignment) in assignments.restoreDelay.finish() {
+            set(name, assignment.encoded, isFromSnapshot: true)
+        }
     }
 
     /// Accepts a new unit, unless it would override one of the host's own.
