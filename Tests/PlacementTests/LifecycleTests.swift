@@ -67,6 +67,14 @@ import UnitFiles
         #expect(cluster.starts == ["w@1 v1"] + starts)
     }
 
+    @Test mutating func aRunThatARestoreHasForgottenIsRemoved() throws {
+        try run("Ends=on-exit")
+        try exit()
+        cluster.controller.heard(try UnitName("w@1.service"), on: "m2", .up, version: 7)
+        let decisions = cluster.controller.plan(at: cluster.now, clock: cluster.clock)
+        #expect(decisions == [.release("w@1.service", from: "m2")])
+    }
+
     @Test(arguments: [0, 3] as [Int32]) mutating func whatHasEndedStaysEnded(code: Int32) throws {
         try run("Ends=on-exit")
         try exit(code: code)

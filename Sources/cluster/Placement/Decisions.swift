@@ -78,7 +78,10 @@ extension Placement {
 
     private mutating func end(_ job: Int, _ decisions: inout [Decision]) {
         // Who runs what nobody has assigned, in a store that knows nothing of it, goes on.
-        for assignment in jobs[job].assignments where assignment.assigned?.target != nil {
+        // A service that has ended is known, and its exited container would hold up every drain.
+        let hasEnded = completions.contains(jobs[job].name)
+        for assignment in jobs[job].assignments
+        where assignment.assigned?.target != nil || hasEnded && assignment.isAssigned {
             release(job, Int(assignment.host), &decisions)
         }
         explain(job, nil, &decisions)
