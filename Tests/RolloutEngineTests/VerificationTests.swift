@@ -123,6 +123,15 @@ import Wire
                 "version 2 failed on 'w': service 'web' passes its checks, but"))
     }
 
+    @Test mutating func whatIsOnlyStartingWhenTheRolloutBeginsIsJudged() throws {
+        cluster.run("db.service", on: ["m1"])
+        cluster.view.apply(.report(of: "db.service", on: "m1", UnitReport(active: "activating")))
+        try cluster.start()
+        #expect(cluster.advance().hasSuffix("waiting for 'db.service' to be healthy on 'm1'"))
+        cluster.set("db.service", on: "m1")
+        #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
+    }
+
     @Test mutating func whatWasBrokenBeforeCountsForNothing() throws {
         cluster.run("old.service", on: ["m3"])
         cluster.set("old.service", on: "m3", crashes: true)

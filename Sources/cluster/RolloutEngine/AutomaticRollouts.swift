@@ -1,6 +1,5 @@
 internal import Base
 internal import ClusterModel
-internal import Problems
 internal import ReleaseBundle
 internal import Wire
 
@@ -75,7 +74,6 @@ extension RolloutController {
         guard rollout.phase == .running, haveAllAnswered() else { return }
         let plan = plan
         guard isUnblocked(plan), isAnyWindowOpen() else { return postponeDeadlines() }
-        guard areApplicationsSteady() else { return }
         rollout.machines = plan.steps.map { RolloutMachine($0.machine, of: .release, in: cluster) }
         rollout.parallel = plan.draft.parallel
         rollout.automatic?.hasBegun = true
@@ -118,16 +116,6 @@ extension RolloutController {
             return true
         }
         report(waitingFor: "a maintenance window of \(listed(machines: names))", until: 0)
-        return false
-    }
-
-    /// A unit that is only starting would count as broken before the rollout, and not be judged.
-    private mutating func areApplicationsSteady() -> Bool {
-        let end = rollout.stepSince + RolloutLimits.steady
-        guard time < end, let starting = findings.transitions.first(where: \.isOfApplication) else {
-            return true
-        }
-        report(waitingFor: findings.describe(starting), until: end)
         return false
     }
 }

@@ -16,7 +16,7 @@ package enum RolloutLimits {
     /// After this time a wave begins without the machines that have not installed the release, and an
     /// automatic rollout without those that were not offered it.
     static let stragglers: UInt64 = 120
-    /// After this time an automatic rollout begins although units are still starting.
+    /// After this time a rollout begins although units are still starting.
     static let steady: UInt64 = 300
     /// For the scheduler to begin a trial.
     static let trialStart: UInt64 = 30

@@ -58,8 +58,13 @@ package struct RolloutController {
         if rollout.isPlanning { beginIfPossible() }
         guard !rollout.isPlanning else { return }
         updateMachines()
-        if !rollout.hasBaseline { takeBaseline() }
         let wasChanging = rollout.machines.contains(where: \.stage.isChanging)
+        if !rollout.hasBaseline {
+            guard wasChanging || isLegacy || rollout.rollingBack || areApplicationsSteady() else {
+                return
+            }
+            takeBaseline()
+        }
         if rollout.kind == .release { followRelease() } else { followConfig() }
         followOffers()
         haltIfLockIsOverdue()
@@ -142,6 +147,19 @@ package struct RolloutController {
             rollout.machines[index].stage = rollout.machines[index].changed ? .done : .pending
         }
         return true
+    }
+
+    /// A unit that is only starting would count as broken before the rollout, and not be judged.
+    private mutating func areApplicationsSteady() -> Bool {
+        let (end, findings) = (
+            max(rollout.stepSince, rollout.since) + RolloutLimits.steady, findings
+        )
+        let starting = findings.transitions.first {
+            $0.isOfApplication && !findings.isOnChanged($0)
+        }
+        guard time < end, let starting else { return true }
+        if rollout.phase == .running { report(waitingFor: findings.describe(starting), until: end) }
+        return false
     }
 
     /// Problems on changed machines are never accepted.
