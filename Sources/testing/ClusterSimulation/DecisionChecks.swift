@@ -65,8 +65,8 @@ extension LeaderView {
             if !fits { world.fail("'\(unit)' is assigned to \(machine), but \(obstacle)") }
         }
         let others = before.places(unit).filter { $0 != machine && before.machine($0) != nil }
-        if unitSpec.isExclusive, !others.isEmpty {
-            world.fail("exclusive '\(unit)' is assigned to \(machine) while on \(others)")
+        if unitSpec.stopsFirst, !others.isEmpty {
+            world.fail("'\(unit)' is assigned to \(machine) while on \(others)")
         }
     }
 
@@ -85,10 +85,10 @@ extension LeaderView {
         {
             return
         }
-        if unitSpec.isExclusive, before.places(unit).count > 1 { return }
+        if unitSpec.stopsFirst, before.places(unit).count > 1 { return }
         if hasDataElsewhere(name, than: machine) { return }
         // Its own data, or that of a unit beside it, may call it to another machine.
-        if unitSpec.isExclusive, mayBeHeldByData(name, world) { return }
+        if unitSpec.stopsFirst, mayBeHeldByData(name, world) { return }
         // A unit that must restart anyway may do so on another machine.
         if before.assignment(unit, on: machine)?.edition != desired.controllerState.edition {
             return
@@ -162,4 +162,9 @@ extension LeaderView {
             return world.unitSpec(text, of: name)?.isGlobal == true
         }
     }
+}
+
+extension UnitSpec {
+    /// The manual lets none of these run beside its successor.
+    fileprivate var stopsFirst: Bool { isExclusive || !isGlobal && (keepsData || isJob) }
 }

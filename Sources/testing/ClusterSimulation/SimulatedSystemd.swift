@@ -36,8 +36,10 @@ final class SimulatedSystemd {
     /// The agent's start markers, which are kept in the same runtime directory.
     var taken: Set<String> = []
     private(set) var units: [String: Unit] = [:]
-    /// The hashes of the files that each unit was started from since the last boot.
+    /// The hashes of the files that each unit was started from since the last boot, and of those
+    /// with which it has run to its end in any boot.
     private(set) var executed: [String: Set<UInt64>] = [:]
+    private var completed: [String: Set<UInt64>] = [:]
     /// Increases whenever a unit file or the state of a unit changes.
     private(set) var version = 0
     private var changes = 0
@@ -51,7 +53,7 @@ final class SimulatedSystemd {
 
     func powerOff() {
         for name in units.keys.sorted() { set(name, "inactive", "dead") }
-        (units, files, taken, executed) = ([:], [:], [], [:])
+        (units, files, taken, executed) = ([:], [:], [], completed)
         fences.powerOff()
         onUnit = nil
     }
@@ -165,7 +167,10 @@ final class SimulatedSystemd {
 
     /// The unit exits successfully.
     private func end(_ name: String) {
-        later(name, world.systemd.around(.seconds(3))) { [self] in set(name, "inactive", "dead") }
+        later(name, world.systemd.around(.seconds(3))) { [self] in
+            completed[name, default: []].insert(Hash64.of(Array(units[name]!.running!.utf8)))
+            set(name, "inactive", "dead")
+        }
     }
 
     /// Cancels the unit's start job, and stops it.
