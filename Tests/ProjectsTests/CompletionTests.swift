@@ -31,6 +31,33 @@ import Wire
         #expect(cluster.view.desiredStates["shop:migrate.service"]?.earlierRun == nil)
     }
 
+    @Test(arguments: [false, true]) mutating func theNextTryDoesNotRepeatAOneOff(isNamed: Bool)
+        throws
+    {
+        let seed = { T.service("seed", "ok \($0 as Int)", "[X-Lifecycle]\nEnds=on-exit") }
+        try cluster.deploy([seed(0), T.service("web")])
+        try cluster.up([seed(1), T.service("web", "hang")])
+        cluster.run(seconds: 5)
+        let run = try #require(cluster.view.jobs["shop:seed.service"])
+        cluster.broken = ["shop:web.service"]
+        cluster.settle()
+        try cluster.up([seed(1), T.service("web")]) { $0.named = isNamed ? ["seed"] : [] }
+        cluster.run(seconds: 1)
+        #expect(
+            cluster.view.desiredStates["shop:seed.service"]?.earlierRun == (isNamed ? nil : run))
+    }
+
+    @Test mutating func anUnchangedServiceThatKeepsCrashingDoesNotPassBetweenTwoCrashes() throws {
+        try cluster.deploy([T.service("web")])
+        for second in 0..<60 {
+            cluster.broken = second % 9 < 2 ? ["shop:web.service"] : []
+            cluster.restarts = UInt32(second / 9 + 1)
+            cluster.run(seconds: 1)
+            if second == 0 { try cluster.up([T.service("web")]) }
+        }
+        #expect(cluster.record?.unhealthy.contains("keeps failing") == true)
+    }
+
     @Test mutating func onlyNamingWhatHasEndedRunsItAgain() throws {
         try cluster.deploy(release(1))
         #expect(try cluster.up(release(1)) { $0.named = ["web"] }.writes.isEmpty)

@@ -20,6 +20,7 @@ struct TestCluster {
     var controller = ProjectController()
     /// These units crash whatever their file says.
     var broken: Set<String> = []
+    var restarts: UInt32 = 0
     private(set) var store: [[UInt8]: KeyValue] = [:]
     private var revision: Int64 = 0
     private var running: [String: (version: UInt64, since: UInt64)] = [:]
@@ -132,7 +133,9 @@ struct TestCluster {
             let count = spec.instanceCount(options) ?? 0
             for unit in name.isTemplate ? (0..<count).map({ name.instance($0 + 1) }) : [name] {
                 wanted.insert(unit.description)
-                run(unit.description, spec, isJob: options.isJob)
+                run(
+                    unit.description, spec,
+                    isJob: options.isJob || options.lifecycle.ending != .never)
             }
         }
         for unit in running.keys.sorted() where !wanted.contains(unit) {
@@ -157,12 +160,14 @@ struct TestCluster {
             (report.active, report.sub) = ("activating", "auto-restart")
             report.failure = "exited with status 1"
         }
+        report.automaticRestarts = restarts
         if words[0] == "missing" { (report.health, report.trouble) = (.unwell, "cannot pull") }
         put(SystemKeys.report(of: unit, by: "m1"), report.encoded)
         guard isJob, isDue else { return }
         let record = JobRecord(
             version: version, through: 1, failed: words[0] == "crash" ? [1] : [], ended: 1,
-            attempts: [JobAttempt(instance: 1, machine: "m1")])
+            attempts: [JobAttempt(instance: 1, machine: "m1")],
+            isService: spec.text.contains("Ends="))
         put(SystemKeys.jobs + Array(unit.utf8), record.encoded)
     }
 }

@@ -43,14 +43,15 @@ extension ClusterView {
     func namingRelease(in finding: Finding, at now: Instant) -> Finding {
         let old = finding.problem
         guard ClusterView.releaseSymptoms.contains(old.kind), let machine = old.machine,
-            let record = updateRecords[machine], began(finding, with: record, at: now),
-            !wasDeployed(old.subject, after: record.updated)
+            let record = updateRecords[machine], began(finding, with: record, at: now)
         else { return finding }
+        let isDeployed = wasDeployed(old.subject, after: record.updated)
+        guard !isDeployed || activeRollout?.version == record.version else { return finding }
         let suffix = "; this began after '\(machine)' took version \(record.version)"
         let cause = old.cause.prefix(max(0, Limits.textLength - suffix.count)) + suffix
         let problem = Problem(
             old.id, old.kind, old.severity, old.subject, String(cause),
-            run: rollbackCommand(for: machine))
+            run: isDeployed ? old.command : rollbackCommand(for: machine))
         return Finding(
             problem.on(machine), since: finding.since?.nanoseconds ?? 0, after: finding.delay)
     }
@@ -71,7 +72,8 @@ extension ClusterView {
             || start <= record.updated + Limits.releaseSeconds.after
     }
 
-    /// Of a deployment and a release, the later one is the likelier cause.
+    /// Of a deployment and a release, the later one is the likelier cause. A release that is still
+    /// being judged is named all the same.
     private func wasDeployed(_ subject: Problem.Subject, after time: UInt64) -> Bool {
         guard subject.kind == .unit else { return false }
         let owner = owner(of: subject.name)

@@ -97,7 +97,9 @@ struct Deployment {
             guard ![.remove, .ignore].contains(service.change) else { return false }
             guard let timer = timers[service.unit] else { return true }
             // An unchanged service has had its time to show a failure.
-            let isDone = service.change == .keep ? timer.status.isReady : timer.isSteady(at: now)
+            let isDone =
+                service.change == .keep && !timer.hasFailed
+                ? timer.status.isReady : timer.isSteady(at: now)
             return !isDone && failure(of: service) == nil
         }
         guard open.isEmpty else { return }
@@ -195,7 +197,11 @@ struct Deployment {
                 guard judge.isGone(service.unit, isStrict: false) else { return }
                 continue
             }
-            if service.change == .keep ? timer.status.isReady : timer.isSteady(at: now) { continue }
+            if service.change == .keep && !timer.hasFailed
+                ? timer.status.isReady : timer.isSteady(at: now)
+            {
+                continue
+            }
             // One that was down before may only have been on its way, so it gets time unless it fails.
             let isStillFailing = service.wasFailing && timer.status.state >= .failing
             let terms =
@@ -256,7 +262,8 @@ struct Deployment {
         if step == .restored, runs.hasLastingEffects {
             record.completed.append(record.services[index].name)
         }
-        record.services[index].earlierRun = runs.known?.encoded ?? []
+        record.services[index].earlierRun =
+            (step == .restored ? runs.undone : runs.known)?.encoded ?? []
         record.services[index].step = step
         record.services[index].earlierUpdate = view.rollingUpdates[name.description]?.since ?? 0
         let key = SystemKeys.units + Array(name.description.utf8)
@@ -267,7 +274,7 @@ struct Deployment {
         var desired = state.applied(to: view.desiredStates[name.description])
         desired.earlierRun =
             step == .restored || state == view.projectUnits[name.description]?.before
-            ? runs.restored(at: time) : nil
+            ? runs.restored(at: time) : runs.kept
         operations.append(.put(key, desired.encoded))
     }
 
@@ -283,6 +290,7 @@ struct Deployment {
     private func settled(_ service: ProjectService) -> ProjectService {
         var kept = ProjectService(
             name: service.name, unit: service.unit, dependencies: service.dependencies)
+        if service.step != .applied { kept.earlierRun = service.earlierRun }
         let texts = view.projectUnits[service.unit]
         if texts?.wanted?.text == texts?.before?.text {
             (kept.changedIn, kept.changedAt) = (service.changedIn, service.changedAt)

@@ -154,7 +154,9 @@ package struct DeploymentPlan {
             if run.isService { (wanted.text, wanted.count) = (request.text, 0) }
             wanted.restarts += 1
         }
-        return entry(service, request.unit, wanted: wanted, judge)
+        var entry = entry(service, request.unit, wanted: wanted, judge)
+        if isNamed, !previous.isActive { entry.service.earlierRun = [] }
+        return entry
     }
 
     /// Another number of instances alone restarts none. Nor does an `[X-Lifecycle]` that changes

@@ -24,7 +24,22 @@ struct EarlierRun {
         if !isReplaced, let run = view.currentRun(of: service.unit) {
             return run.isScheduled ? nil : run.record
         }
-        return service.earlierRun.isEmpty ? nil : JobRecord(stored: service.earlierRun)
+        let version = before.map { UnitReport.version($0.applied(to: nil).hash, $0.restarts) }
+        return [kept, view.desiredStates[service.unit]?.earlierRun].compactMap { $0 }.first {
+            $0.version == version
+        }
+    }
+
+    /// The run in the project's record, whose file is not the stored one.
+    var kept: JobRecord? {
+        service.earlierRun.isEmpty ? nil : JobRecord(stored: service.earlierRun)
+    }
+
+    /// The run that a rollback keeps, so that the next try does not repeat a service that has ended.
+    /// A job does run again, because others wait for what it does.
+    var undone: JobRecord? {
+        let run = hasLastingEffects ? view.jobs[service.unit] : isReplaced ? nil : kept
+        return run?.isService == true ? run : nil
     }
 
     /// Whether the deployment's own version of the service has run to its end.

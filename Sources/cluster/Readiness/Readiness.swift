@@ -60,7 +60,10 @@ package struct ReadinessTimer: Equatable, Sendable {
         }
         (last, self.restarts) = (seen, restarts)
         readySince = seen == .ready ? readySince ?? now : nil
-        if seen == .failing { failingSince = failingSince ?? now }
+        if seen == .failing {
+            failingSince = failingSince ?? now
+            hasRestarted = hasRestarted || restarts > 0
+        }
         if passingTime <= now { failingSince = nil }
         if passingTime <= now || seen == .busy { lastProgress = now }
     }
