@@ -17,7 +17,7 @@ final class ApplicationHost {
         var condition = ServiceCondition.starting
 
         var role: Role { container.build.role }
-        var works: Bool { condition == .healthy && defect == nil }
+        var works: Bool { condition == .healthy }
     }
 
     unowned let node: Node
