@@ -132,6 +132,24 @@ import Wire
         #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
     }
 
+    /// The second report is from a machine whose clock is a day ahead.
+    @Test(arguments: [(0, 60), (86_400, 180)] as [(UInt64, UInt64)])
+    mutating func anApplicationThatArrivesLateGetsItsSoak(skew: UInt64, wait: UInt64) throws {
+        try cluster.start()
+        cluster.advance()
+        for (index, machine) in cluster.rollout.machines.enumerated() {
+            cluster.view.updateRecords[machine.name]?.version = "2"
+            cluster.view.releaseRollout?.machines[index].stage = .done
+        }
+        cluster.run("late.service", on: ["w"])
+        var report = cluster.view.locations["late.service"]?.first?.report
+        report?.since = (cluster.time + skew) * 1_000_000_000
+        cluster.view.apply(.report(of: "late.service", on: "w", report))
+        #expect(cluster.advance(wait - 1).hasSuffix("'late.service' to stay healthy for 60 s"))
+        cluster.advance(1)
+        #expect(cluster.rollout.phase == .finished)
+    }
+
     @Test mutating func whatWasBrokenBeforeCountsForNothing() throws {
         cluster.run("old.service", on: ["m3"])
         cluster.set("old.service", on: "m3", crashes: true)

@@ -260,6 +260,27 @@ extension RolloutController {
         report(waitingFor: "\(subject) to stay healthy for \(span) s", until: end)
     }
 
+    /// An application that a drain or a move has brought to a changed machine may have missed every
+    /// soak. The wait has a limit, because the times in reports are from other machines' clocks.
+    mutating func haveAllSoaked() -> Bool {
+        let (changed, known) = (findings.changed, Set(rollout.knownProblems))
+        var oldest: [String: UInt64] = [:]
+        for (unit, places) in cluster.locations
+        where !known.contains("unit/\(unit)") && cluster.jobs[unit.application] == nil {
+            for report in places.filter({ changed.contains($0.machine) }).compactMap(\.report) {
+                oldest[unit.application] = min(oldest[unit.application] ?? .max, report.since)
+            }
+        }
+        guard let last = oldest.max(by: { ($0.value, $0.key) < ($1.value, $1.key) }), !isLegacy
+        else { return true }
+        let end = min(
+            last.value / 1_000_000_000 + soak, rollout.stepSince + RolloutLimits.lastSoaks * soak)
+        if time < end {
+            report(waitingFor: "'\(last.key)' to stay healthy for \(soak) s", until: end)
+        }
+        return time >= end
+    }
+
     private mutating func pass() {
         for index in rollout.machines.indices where rollout.machines[index].stage == .verifying {
             rollout.machines[index].stage = rollout.rollingBack ? .pending : .done

@@ -134,7 +134,7 @@ extension RolloutController {
             let problem = findings.obstacle ?? findings.transitions.first(where: \.isOfApplication)
         {
             wait(for: findings.describe(problem), within: RolloutLimits.verification)
-        } else {
+        } else if rollout.rollingBack || haveAllSoaked() {
             rollout.phase = .finished
         }
     }
