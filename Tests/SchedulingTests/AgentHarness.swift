@@ -154,6 +154,7 @@ struct AgentHarness {
         case .store(.watch): watches += 1
         case .publish(let key, let value): published[key] = value
         case .startPublishing: isPublishing = true
+        case .saveClusterID: break
         case .bus(let effect): return perform(effect).map(Agent.Event.bus)
         case .file(let operation):
             perform(operation)

@@ -77,9 +77,10 @@ private func running() -> AgentHarness {
         #expect(harness.files.isEmpty && harness.calls[.deleteReport(unit)] != nil)
     }
 
-    @Test(arguments: [false, true]) func aRestoredSingletonWaitsForTheLeader(isWithdrawn: Bool) {
+    @Test(arguments: [Agent.Event.store(.clusterChanged), .restored], [false, true])
+    func aRestoredSingletonWaitsForTheLeader(_ restore: Agent.Event, isWithdrawn: Bool) {
         var harness = AgentHarness()
-        harness.send(.store(.clusterChanged))
+        harness.send(restore)
         harness.assign(unit, "[Service]\n[X-Lifecycle]\nOverlap=no")
         harness.assign("b.service")
         harness.run("b.service")

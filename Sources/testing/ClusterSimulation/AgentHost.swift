@@ -55,6 +55,9 @@ final class AgentHost {
             if node.host == nil { world.checker.willPublish(world, node, key, value) }
             records.set(key, value)
         case .startPublishing: records.begin()
+        case .saveClusterID:
+            let old = exchange(&node.savedCluster, with: process.cluster)
+            if old != nil, old != process.cluster { driver.send(.restored) }
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
         case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))

@@ -15,6 +15,7 @@ final class Node {
     private(set) var daemon: SimulatedDaemon?
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
+    var savedCluster: Int?
     private(set) var inventory = VolumeInventory()
     var disk = SimulatedDisk()
     private(set) var hasPower = false
@@ -84,7 +85,7 @@ final class Node {
     func reinstall(after span: Instant.Span) {
         powerOff()
         world.note("\(name): installed again")
-        (notes, inventory) = ([:], VolumeInventory())
+        (notes, savedCluster, inventory) = ([:], nil, VolumeInventory())
         record.id += "+"
         world.after(span) { [self] in powerOn() }
     }

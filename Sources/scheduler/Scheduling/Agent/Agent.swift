@@ -70,6 +70,7 @@ package struct Agent: Core {
         switch event {
         case .start(let saved): start(saved, at: now)
         case .store(let event): handle(event, at: now)
+        case .restored: assignments.restoreDelay.begin(at: now)
         case .bus(let event): handle(event, at: now)
         case .file(let operation, let result): handle(result, of: operation, at: now)
         case .image(let event): handle(event, at: now)
@@ -150,7 +151,7 @@ package struct Agent: Core {
         step(&registration, &effects)
         guard registration.isAdmitted, !wasAdmitted else { return }
         effects += [
-            .publish(registration.key, record.encoded), .startPublishing,
+            .publish(registration.key, record.encoded), .startPublishing, .saveClusterID,
             .store(.watch(SystemKeys.assignments(of: machine))),
         ]
     }

@@ -6,6 +6,8 @@ extension Agent {
     package enum Event: Equatable, Sendable {
         case start(saved: [SavedUnit])
         case store(StoreEvent<Call>)
+        /// The assignments that follow are from another cluster than the saved ones.
+        case restored
         case bus(BusEvent)
         case file(FileOperation, FileResult)
         case image(ImageEvent)
@@ -24,6 +26,8 @@ extension Agent {
         case publish([UInt8], [UInt8]?)
         /// Nothing is published before this.
         case startPublishing
+        /// Saves the cluster's ID beside the assignments. Answered by `restored` if it replaces another.
+        case saveClusterID
         case bus(BusEffect)
         /// Performed before the next effect, and completed by `file`.
         case file(FileOperation)

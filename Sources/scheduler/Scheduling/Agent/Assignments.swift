@@ -39,7 +39,7 @@ extension Agent {
 
     /// The revision that the watch has reached means nothing in another cluster.
     mutating func readAssignmentsAgain() {
-        effects += [.store(.unwatchAll), .store(.watch(prefix))]
+        effects += [.store(.unwatchAll), .saveClusterID, .store(.watch(prefix))]
     }
 
     private mutating func load(_ pairs: [KeyValue]) {

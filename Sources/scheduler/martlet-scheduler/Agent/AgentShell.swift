@@ -13,6 +13,7 @@ final class AgentShell {
     var onAdmission: (Admission) -> Void = { _ in }
     let blobs: BlobStore
     let volumes: VolumeShell
+    private let client: Client
     private var options: Options
     private let log: Log
     private let installer: UnitInstaller
@@ -37,7 +38,7 @@ final class AgentShell {
     {
         let saved: [SavedUnit]
         (installer, saved) = try AgentShell.openDirectories(options, log)
-        self.options = options
+        (self.client, self.options) = (client, options)
         self.log = log
         let loop = client.loop
         var record = options.record
@@ -115,12 +116,28 @@ final class AgentShell {
         case .startPublishing:
             records.resume()
             volumes.start()
+        case .saveClusterID: saveClusterID()
         case .bus(let effect): bus.perform(effect)
         case .image(let effect): images.perform(effect)
         case .file(let operation): runner.send(.file(operation, perform(operation)))
         case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
         case .admission(let admission): setAdmission(admission)
         case .log(let line): log.write(line)
+        }
+    }
+
+    /// The name begins with a dot, because the other files there are assignments.
+    private func saveClusterID() {
+        let path = installer.stateDirectory + "/.cluster"
+        let old = UnitInstaller.text(at: path)
+        guard let new = client.clusterID?.description, new != old else { return }
+        if old != nil { runner.send(.restored) }
+        do {
+            try SmallFile.replace(path, Array(new.utf8), mode: 0o600)
+        } catch {
+            log.warning(
+                "cannot update '\(path)': \(error); this scheduler may miss a restore while it is stopped"
+            )
         }
     }
 

@@ -8,7 +8,7 @@ import Wire
 /// Manages the files of this machine's units: the saved assignments, which survive a reboot, and
 /// the unit files, links and secrets that systemd reads.
 struct UnitInstaller {
-    private let stateDirectory: String
+    let stateDirectory: String
     private let units: String
     /// The runtime directory for secrets and start markers; empty after a reboot.
     private let runtimeDirectory: String
