@@ -20,6 +20,11 @@ import Wire
         let problem = try #require(cluster.problems.first)
         #expect(problem.cause.hasSuffix("after deployment 7 of project 'shop'") == (age == 90))
         #expect(problem.command == "martlet unit \(age == 90 ? "revert" : "status") \(unit)")
+        cluster.view.problemRecords["unit/\(unit)"] = ProblemRecord(
+            kind: "crash-loop", since: cluster.ago(2_000))
+        #expect(
+            cluster.problems.first?.command == "martlet unit status \(unit)",
+            "the earlier file crashed too")
     }
 
     @Test(arguments: [0, 3] as [Int32]) mutating func onlyAFailedEndIsAProblem(code: Int32) {

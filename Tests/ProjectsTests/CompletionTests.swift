@@ -58,6 +58,17 @@ import Wire
         #expect(cluster.record?.unhealthy.contains("keeps failing") == true)
     }
 
+    @Test mutating func aOneOffThatIsStillRunningIsNamed() throws {
+        let seed = { T.service("seed", "ok \($0 as Int)", "[X-Lifecycle]\nEnds=on-exit") }
+        try cluster.deploy([seed(900)])
+        #expect(
+            cluster.view.runNote(on: cluster.record!.services[0], isNamed: true)?.hasPrefix(
+                "'seed' is still running") == true)
+        try cluster.up([seed(901), T.service("web", "crash")])
+        cluster.settle()
+        #expect(cluster.record?.completed == ["seed"])
+    }
+
     @Test mutating func onlyNamingWhatHasEndedRunsItAgain() throws {
         try cluster.deploy(release(1))
         #expect(try cluster.up(release(1)) { $0.named = ["web"] }.writes.isEmpty)

@@ -72,22 +72,18 @@ package struct ComposeUpVerb: Verb {
             return
         }
         if plan.record.isActive { try client.follow(plan.record) }
-        if !services.isEmpty { try showExits(client, session) }
+        try showRuns(client, session)
         let domains = try DomainWait(client).run()
         session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
     }
 
-    private func showExits(_ client: ProjectClient, _ session: CommandContext) throws(CommandError)
-    {
+    private func showRuns(_ client: ProjectClient, _ session: CommandContext) throws(CommandError) {
         let view = try client.read()
-        for service in try client.services(services, in: view) {
-            guard view.currentRun(of: service.unit)?.isScheduled == false,
-                let code = view.jobResults(of: service.unit).first?.exitCode
-            else { continue }
-            session.note(
-                "'\(service.name)' exited with code \(code). For its output, run "
-                    + "'martlet compose logs \(service.name)'")
+        for service in view.projects[client.name]?.services ?? [] {
+            if let note = view.runNote(on: service, isNamed: services.contains(service.name)) {
+                session.note(note)
+            }
         }
     }
 

@@ -6,7 +6,7 @@ internal import Wire
 struct RecentChange {
     /// To follow the problem's cause.
     let remark: String
-    /// The command that goes back; nil if the unit has no earlier file.
+    /// The command that goes back; nil if the unit has no earlier file that worked.
     let command: String?
 
     /// `failure` is in nanoseconds since 1970.
@@ -19,10 +19,14 @@ struct RecentChange {
         let began = min(failure, view.openCrashLoop(of: unit)?.since ?? .max)
         guard let (name, time) = RecentChange.last(of: owner, update, in: view),
             began < (Instant(nanoseconds: time) + Limits.afterDeployment).nanoseconds,
-            time < (Instant(nanoseconds: began) + Limits.unitDown).nanoseconds
+            time < (Instant(nanoseconds: failure) + Limits.unitDown).nanoseconds
         else { return nil }
         remark = "; this began soon after \(name)"
-        command = update?.before.isEmpty == false ? "martlet unit revert \(owner.shellWord)" : nil
+        // A loop that is older than the change would come back with the earlier file.
+        let hadWorked = time < (Instant(nanoseconds: began) + Limits.unitDown).nanoseconds
+        command =
+            hadWorked && update?.before.isEmpty == false
+            ? "martlet unit revert \(owner.shellWord)" : nil
     }
 
     static func last(of owner: String, _ update: RolloutRecord?, in view: ClusterView)

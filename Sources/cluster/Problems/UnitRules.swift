@@ -180,7 +180,8 @@ extension ClusterView {
     /// The record of a unit's crash loop, unless that problem has ended.
     func openCrashLoop(of unit: String) -> ProblemRecord? {
         problemRecords["unit/\(unit)"].flatMap {
-            $0.ended == 0 && $0.kind == Problem.Kind.crashLoop.rawValue ? $0 : nil
+            $0.ended == 0 && $0.absentSince == 0 && $0.kind == Problem.Kind.crashLoop.rawValue
+                ? $0 : nil
         }
     }
 }

@@ -38,14 +38,23 @@ struct EarlierRun {
     /// The run that a rollback keeps, so that the next try does not repeat a service that has ended.
     /// A job does run again, because others wait for what it does.
     var undone: JobRecord? {
-        let run = hasLastingEffects ? view.jobs[service.unit] : isReplaced ? nil : kept
+        guard isReplaced else { return kept?.isService == true ? kept : nil }
+        let run = view.jobState(of: service.unit) == .succeeded ? view.jobs[service.unit] : nil
         return run?.isService == true ? run : nil
     }
 
-    /// Whether the deployment's own version of the service has run to its end.
+    /// Whether the deployment's own version of a job or a one-off has run, in whole or in part.
     var hasLastingEffects: Bool {
-        guard isReplaced, let run = view.currentRun(of: service.unit) else { return false }
-        return !run.isScheduled && view.jobState(of: service.unit) == .succeeded
+        guard isReplaced, let desired = view.desiredStates[service.unit] else { return false }
+        let spec = UnitSpec(desired.text, of: name)
+        guard spec.schedule == nil else { return false }
+        let isRunning = view.placedUnits(of: name).flatMap(view.currentLocations).contains {
+            $0.report?.hash == desired.hash && $0.report?.trouble == ""
+        }
+        return view.jobState(of: service.unit) == .succeeded
+            || view.jobResults(of: service.unit).contains { $0.exitCode != nil }
+            || isRunning && view.jobState(of: service.unit) == nil
+                && (spec.isJob || spec.lifecycle.ending == .onExit)
     }
 
     /// The record with which the unit is restored. A job that the deployment has interrupted counts

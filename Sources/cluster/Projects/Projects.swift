@@ -16,6 +16,7 @@
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
 /// `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
+internal import Base
 package import ClusterModel
 internal import Records
 package import UnitFiles
@@ -105,6 +106,23 @@ extension ClusterView {
                 UnitName(exactly: unit).map { (unit: $0, machine: place.machine) }
             }
         }
+    }
+
+    /// What "healthy" does not say of a job or a one-off: that it is still running or, if the
+    /// operator has named it, how it has ended.
+    package func runNote(on service: ProjectService, isNamed: Bool) -> String? {
+        guard let name = UnitName(exactly: service.unit), let desired = desiredStates[service.unit],
+            desired.target == .launched
+        else { return nil }
+        let spec = UnitSpec(desired.text, of: name)
+        guard jobState(of: service.unit) != nil else {
+            return spec.lifecycle.ending == .onExit
+                ? "'\(service.name)' is still running; 'martlet compose ps' shows how it ends" : nil
+        }
+        guard isNamed, spec.schedule == nil, let code = jobResults(of: service.unit).first?.exitCode
+        else { return nil }
+        return "'\(service.name)' exited with code \(code). For its output, run "
+            + "'martlet compose logs \(service.name)'"
     }
 
     /// The machines that have an instance of the service, online or not.

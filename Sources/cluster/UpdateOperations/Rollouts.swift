@@ -26,7 +26,7 @@ package final class Rollouts {
         then: @escaping Completion<RolloutPlan>
     ) {
         let kinds = RecordKind.scheduling + [.updates, .reboots, .services]
-        read(ClusterReader(kinds, optional: [.volumes, .provisioning]), else: then) {
+        read(ClusterReader(kinds, optional: [.jobs, .volumes, .provisioning]), else: then) {
             [self] view throws(RequestError) in
             var (view, options) = (view, options)
             options.skipped = try options.skipped.map(view.resolveMachine)

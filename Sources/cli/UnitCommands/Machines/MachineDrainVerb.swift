@@ -55,7 +55,7 @@ package struct MachineDrainVerb: Verb {
             }
             return Loop.wallClock + span
         }
-        let view = try session.clusterSnapshot(of: nil, with: [.volumes])
+        let view = try session.clusterSnapshot(of: nil, with: [.volumes, .jobs])
         let machine = try session.resolveMachine(machine, view)
         let drain = try planned { () throws(PlanRefusal) in
             try Drain(machine, view, hasDeadline: end != nil)

@@ -31,7 +31,8 @@ package struct VolumeListVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let state = try session.read(
-            ClusterReader(RecordKind.scheduling + [.volumes], in: session.namespace),
+            ClusterReader(
+                RecordKind.scheduling + [.volumes], optional: [.jobs], in: session.namespace),
             "read the volumes"
         ).view
         let copies = VolumeList(
