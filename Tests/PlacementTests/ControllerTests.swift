@@ -519,7 +519,9 @@ struct ControllerHarness {
         town.reboots["m1"] = note
         town.controller.set(reboot: note, of: "m1", at: town.now)
         try town.settle()
-        #expect(town.reboots["m1"]!.reason == "still running 'a.service'")
+        #expect(
+            town.reboots["m1"]!.reason
+                == "still running 'a.service' (0/1 machines are available: 1 cordoned)")
         #expect(town.controller.due <= town.now + .seconds(60))
         try town.wait(60)
         #expect(town.reboots["m1"]!.granted != 0 && town.work.map(\.key) == ["m1/a.service"])

@@ -27,6 +27,16 @@ import Wire
             "the earlier file crashed too")
     }
 
+    @Test mutating func aRestartDoesNotReviveACrashLoopThatIsOver() {
+        cluster.view.problemRecords["unit/web@1.service"] = ProblemRecord(
+            kind: "crash-loop", since: cluster.ago(200), absentSince: cluster.ago(100))
+        let now = cluster.ago(0)
+        for state in ["deactivating", "active"] {
+            cluster.run("web@1.service", on: "m1") { ($0.active, $0.since) = (state, now) }
+            #expect(cluster.summary == [])
+        }
+    }
+
     @Test(arguments: [0, 3] as [Int32]) mutating func onlyAFailedEndIsAProblem(code: Int32) {
         cluster.submit("seed.service", "[X-Service]\nPort=1\n")
         cluster.view.jobs["seed.service"] = JobRecord(

@@ -62,6 +62,16 @@ import Wire
         #expect(cluster.rollout.rollingBack && cluster.rollout.suspect?.unit == "one.service")
     }
 
+    @Test mutating func aUnitThatIsRepairedDuringTheRebootGetsItsTrial() throws {
+        cluster.run("web@.service", on: ["m1"])
+        cluster.set(trial.unit, on: "m1", crashes: true)
+        try cluster.start()
+        _ = cluster.beginWave()
+        cluster.set(trial.unit, on: "m1")
+        cluster.reboot()
+        #expect(cluster.rollout.trials == [trial])
+    }
+
     @Test mutating func aFailedTrialRollsTheCanaryBack() throws {
         try failTrial()
         #expect(

@@ -456,8 +456,11 @@ package struct Controller: Equatable, Sendable {
                     $0.machine != machine && $0.assigned?.target == .running
                 }
             }
+            let pending = first.flatMap { placement.places[$0.description] }.flatMap {
+                placement.jobs[Int($0)].verdict
+            }
             let note = reboots.updateDrain(
-                machine, left: first?.description, successor: successor?.machine,
+                machine, left: first?.description, successor: successor?.machine, pending: pending,
                 count: left.count, waitsForVolumes: waits, absence: absence, clock: clock)
             if let note { decisions.append(.noteReboot(machine, note)) }
         }

@@ -162,11 +162,11 @@ package struct RebootLocks: Equatable, Sendable {
     }
 
     /// Updates the request of a draining machine, which still runs `count` units including `left`.
-    /// `successor` is the machine on which that one is starting. `absence` is why a unit with data must
-    /// keep running.
+    /// `successor` is the machine on which that one is starting, and `pending` why there is none.
+    /// `absence` is why a unit with data must keep running.
     /// Returns nil if nothing changed.
     package mutating func updateDrain(
-        _ machine: String, left: String?, successor: String?, count: Int,
+        _ machine: String, left: String?, successor: String?, pending: String? = nil, count: Int,
         waitsForVolumes: Bool = false, absence: String? = nil, clock: UInt64
     ) -> Request? {
         guard let place = queue.firstIndex(where: { $0.machine == machine }) else { return nil }
@@ -174,7 +174,8 @@ package struct RebootLocks: Equatable, Sendable {
         if let left {
             note.reason =
                 "still running '\(left)'"
-                + (successor.map { " until it is healthy on '\($0)'" } ?? "")
+                + (successor.map { " until it is healthy on '\($0)'" } ?? pending.map { " (\($0))" }
+                    ?? "")
                 + (count > 1 ? ", and \(count - 1) more" : "")
         } else if !note.keepsUnits,
             let wait = volumeWaits.first(where: {

@@ -184,7 +184,7 @@ package struct UnitGoal {
         let hasFile = places.contains {
             $0.report?.hash == hash || $0.assignment?.text == desired.text
         }
-        if let reason = view.verdicts[unit]?.reason, !hasFile {
+        if let reason = view.verdicts[unit]?.reason, !hasFile, !view.isStopping(unit) {
             return .failed("'\(unit)' is pending: \(reason)")
         }
         return .waiting(done: arrived.count, next: unit)

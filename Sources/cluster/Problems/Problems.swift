@@ -54,9 +54,12 @@ extension ClusterView {
         return all.map { namingRelease(in: $0, at: now) } + releaseFindings(at: now)
     }
 
-    /// Nil while the finding is within its delay, unless the problem has begun before.
+    /// Nil while the finding is within its delay, unless the problem has begun before and has not been
+    /// away since.
     func problem(for finding: Finding, at now: Instant) -> Problem? {
-        let record = problemRecords[finding.problem.id].flatMap { $0.ended == 0 ? $0 : nil }
+        let record = problemRecords[finding.problem.id].flatMap {
+            $0.ended == 0 && $0.absentSince == 0 ? $0 : nil
+        }
         guard
             finding.isDue(at: now)
                 || record?.kind == finding.problem.kind.rawValue && finding.delay != nil
@@ -66,7 +69,7 @@ extension ClusterView {
         }
         var problem = finding.problem
         problem.since =
-            record.flatMap { $0.absentSince == 0 ? Instant(nanoseconds: $0.since) : nil }
+            record.map { Instant(nanoseconds: $0.since) }
             ?? min(finding.since ?? now, now)
         return problem
     }

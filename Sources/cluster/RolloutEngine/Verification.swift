@@ -105,6 +105,7 @@ extension RolloutController {
     /// is tried on one.
     mutating func beginVerification() {
         beginStep()
+        if !rollout.rollingBack { forgetRepairedUnits() }
         let (wave, known) = (verifying, Set(rollout.knownProblems))
         guard !wave.isEmpty else { return }
         if rollout.rollingBack {
@@ -120,6 +121,13 @@ extension RolloutController {
             wave.map { RolloutTrial(unit: unit, machine: $0) }.filter { !known.contains($0.id) }
         }
         rollout.trials = possible(wanted, isFirst: true)
+    }
+
+    /// A unit that was repaired while the wave rebooted gets its trial.
+    private mutating func forgetRepairedUnits() {
+        let repaired = Set(cluster.locations.keys.map { "unit/\($0)" }).subtracting(
+            findings.present)
+        rollout.knownProblems.removeAll(where: repaired.contains)
     }
 
     /// The scheduler moves a failing unit away, which ends its problem. So it is tried there again.
