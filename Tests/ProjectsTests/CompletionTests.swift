@@ -69,6 +69,13 @@ import Wire
         #expect(cluster.record?.completed == ["seed"])
     }
 
+    @Test mutating func aRepairPassesNoSoonerThanItsProblemEnds() throws {
+        let record = ProblemRecord(kind: "crash-loop", since: 1)
+        cluster.put(SystemKeys.problems + Array("unit/shop:web.service".utf8), record.encoded)
+        try cluster.deploy([T.service("web")])
+        #expect(cluster.second == 12)
+    }
+
     @Test mutating func onlyNamingWhatHasEndedRunsItAgain() throws {
         try cluster.deploy(release(1))
         #expect(try cluster.up(release(1)) { $0.named = ["web"] }.writes.isEmpty)

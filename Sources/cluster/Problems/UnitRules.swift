@@ -1,7 +1,7 @@
 internal import Base
-internal import ClusterModel
+package import ClusterModel
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 /// The findings about units that should run, and about their services.
 struct UnitRules {
@@ -178,7 +178,7 @@ struct UnitRules {
 
 extension ClusterView {
     /// The record of a unit's crash loop, unless that problem has ended.
-    func openCrashLoop(of unit: String) -> ProblemRecord? {
+    package func openCrashLoop(of unit: String) -> ProblemRecord? {
         problemRecords["unit/\(unit)"].flatMap {
             $0.ended == 0 && $0.absentSince == 0 && $0.kind == Problem.Kind.crashLoop.rawValue
                 ? $0 : nil

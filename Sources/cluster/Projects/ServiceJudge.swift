@@ -40,6 +40,8 @@ struct ServiceStatus: Equatable, Sendable {
     var isScheduled = false
     /// The automatic restarts of the instances that have the stored file.
     var restarts: UInt64 = 0
+    /// The rule of health still lists a crash loop of one of its instances.
+    var wasCrashing = false
 
     var isReady: Bool { state <= .healthy }
 }
@@ -109,6 +111,7 @@ struct ServiceJudge {
             \.report
         )
         .filter { $0.hash == desired.hash }.reduce(0) { $0 + UInt64($1.automaticRestarts) }
+        status.wasCrashing = units.contains { view.openCrashLoop(of: $0.description) != nil }
         addUpdate(of: name, service, to: &status)
         return status
     }

@@ -55,6 +55,7 @@ struct ServiceTimer {
         {
             suspect = status
         }
+        if status.wasCrashing { timer.noteRestart() }
         timer.observe(status.state.observation, restarts: status.restarts, at: now)
         startedSince = status.state <= .busy ? startedSince ?? now : nil
         if unready?.unit != status.unready { unready = status.unready.map { ($0, now) } }

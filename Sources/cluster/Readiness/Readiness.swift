@@ -68,6 +68,9 @@ package struct ReadinessTimer: Equatable, Sendable {
         if passingTime <= now || seen == .busy { lastProgress = now }
     }
 
+    /// The subject was restarted shortly before the wait, and must stay ready as after any restart.
+    package mutating func noteRestart() { hasRestarted = true }
+
     /// The deadline begins again.
     package mutating func noteProgress(at now: Instant) { lastProgress = now }
 
