@@ -123,6 +123,7 @@ struct  Martlet__Project__ProjectService
   uint64_t earlier_update;
   /*
    * The JobRecord (scheduler.proto) of the unit that the deployment has replaced, for a rollback.
+   * After a rollback it is that of the file which was taken back, for the next try.
    */
   ProtobufCBinaryData earlier_run;
   /*
@@ -181,7 +182,7 @@ struct  Martlet__Project__ProjectRecord
   size_t n_volumes;
   char **volumes;
   /*
-   * The services that had run to their end when the deployment was rolled back.
+   * The jobs and one-offs that had run, in whole or in part, when the deployment was rolled back.
    */
   size_t n_completed;
   char **completed;

@@ -187,6 +187,7 @@ package struct ProjectService: WireMessage {
     package var earlierUpdate: UInt64
     /// The JobRecord (scheduler.proto) of the unit that the deployment has replaced, for a
     /// rollback.
+    /// After a rollback it is that of the file which was taken back, for the next try.
     package var earlierRun: [UInt8]
     /// The deployment that last changed its unit file, and when that ended, in nanoseconds since
     /// 1970.
@@ -294,7 +295,8 @@ package struct ProjectRecord: WireMessage {
     /// The volumes that belong to the project. The record outlives its services while there are
     /// any.
     package var volumes: [String]
-    /// The services that had run to their end when the deployment was rolled back.
+    /// The jobs and one-offs that had run, in whole or in part, when the deployment was rolled
+    /// back.
     package var completed: [String]
 
     package init() { self.init(version: 0) }
