@@ -8,9 +8,9 @@ import time
 import acme
 import bucket
 import disasters
-from application import LEDGER, SINGLETON, await_runs, machine_of, machines, surviving
+from application import LEDGER, SINGLETON, await_runs, machines, surviving
 from application_faults import assert_data_is_only_on
-from compose_site import DEPLOYED, DOMAIN, FILE, compose, serving
+from compose_site import DEPLOYED, DOMAIN, FILE, compose, services, serving
 from nodes import node, rig, until
 from releases import martlet, problem_kinds, sh
 from volume_copies import home, kept_copies, next_standby, rows, states
@@ -55,7 +55,7 @@ def cut_off_database():
         assert not (has_started and is_running(old)), f"the database runs on '{old}' and on '{new}'"
         return has_started
 
-    if machine_of(DEPLOYED.unit(SINGLETON)) == old:
+    if old in services()[SINGLETON]["machines"]:
         LEDGER.runs.cut_off.add(await_runs().id)
     with surviving(f"a promotion from {old} to {new}", DEPLOYED):
         rig("cut", old)
