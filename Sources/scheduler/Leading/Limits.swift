@@ -23,9 +23,10 @@ enum Limits {
     /// The time between the passes of each controller while it has work.
     static let projects = Instant.Span.milliseconds(50)
     static let rollouts = Instant.Span.milliseconds(250)
-    static let idleRollouts = Instant.Span.seconds(1)
     static let volumes = Instant.Span.seconds(1)
     static let images = Instant.Span.seconds(1)
     static let timeline = Instant.Span.milliseconds(250)
     static let notifications = Instant.Span.seconds(1)
+    /// The clock of a rollout counts seconds, so only a changed record calls for an earlier pass.
+    static let rolloutReview = Instant.Span.seconds(1)
 }

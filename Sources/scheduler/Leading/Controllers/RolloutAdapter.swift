@@ -31,6 +31,10 @@ struct RolloutAdapter: LeaderController {
         }
     }
 
+    func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
+        RolloutKind.allCases.contains { view.active($0) != nil }
+    }
+
     mutating func interrupt() {
         inputs.watch(nil, at: 0)
         held = [:]
@@ -40,8 +44,7 @@ struct RolloutAdapter: LeaderController {
     mutating func observe(_ pass: inout Pass) {
         let new = pass.view.rolloutHints
         if new != exchange(&hints, with: new) { pass.emit(.hints(new)) }
-        let isActive = RolloutKind.allCases.contains { pass.view.active($0) != nil }
-        pass.review = isActive ? spacing : Limits.idleRollouts
+        pass.review = Limits.rolloutReview
     }
 
     /// The effects of the stored record come first: they are valid only until it changes.
