@@ -83,6 +83,11 @@ struct Deployment {
             at: now)
     }
 
+    /// An unchanged service has had its time to show a failure.
+    private func hasPassed(_ service: ProjectService, _ timer: ServiceTimer) -> Bool {
+        service.change == .keep && !timer.hasFailed ? timer.status.isReady : timer.isSteady(at: now)
+    }
+
     // MARK: Deploying
 
     private mutating func deploy() {
@@ -96,11 +101,7 @@ struct Deployment {
         let open = record.services.filter { service in
             guard ![.remove, .ignore].contains(service.change) else { return false }
             guard let timer = timers[service.unit] else { return true }
-            // An unchanged service has had its time to show a failure.
-            let isDone =
-                service.change == .keep && !timer.hasFailed
-                ? timer.status.isReady : timer.isSteady(at: now)
-            return !isDone && failure(of: service) == nil
+            return !hasPassed(service, timer) && failure(of: service) == nil
         }
         guard open.isEmpty else { return }
         for index in record.services.indices
@@ -197,11 +198,7 @@ struct Deployment {
                 guard judge.isGone(service.unit, isStrict: false) else { return }
                 continue
             }
-            if service.change == .keep && !timer.hasFailed
-                ? timer.status.isReady : timer.isSteady(at: now)
-            {
-                continue
-            }
+            if hasPassed(service, timer) { continue }
             // One that was down before may only have been on its way, so it gets time unless it fails.
             let isStillFailing = service.wasFailing && timer.status.state >= .failing
             let terms =
