@@ -91,9 +91,9 @@ import Wire
     }
 
     @Test mutating func aRollbackWaitsForAServiceThatWasOnlyOnItsWay() throws {
-        try cluster.deploy([T.service("book", "ok 3")])
-        cluster.put(SystemKeys.report(of: "shop:book.service", by: "m1"), nil)
-        try cluster.up([T.service("book", "crash")])
+        try cluster.deploy([T.service("report", "ok 3")])
+        cluster.put(SystemKeys.report(of: "shop:report.service", by: "m1"), nil)
+        try cluster.up([T.service("report", "crash")])
         #expect(cluster.settle()?.message.hasSuffix("previous version, and healthy") == true)
     }
 }

@@ -40,9 +40,9 @@ extension Reconciler {
         var isUnread = false
         var state = SystemdState.none
         var health = Health.unchecked
-        /// When one that was not found well yet counts as unwell.
+        /// When a unit that has not passed its check yet counts as unhealthy.
         var proof = Instant.never
-        /// Since when all is well.
+        /// Since when the unit has been healthy.
         var steady = Instant.never
         var claim = Claim.none
         var isBusy = false
@@ -64,7 +64,7 @@ extension Reconciler {
         var isStray = false
         /// It was told to begin or to end, and nothing was seen of that yet; that is waited for until `moving`.
         var isTurning = false
-        /// It was told to end and to begin anew: between the two it is not over.
+        /// It was told to stop and to start again, and has not ended between the two.
         var isReturning = false
         /// Whether systemd has taken the order to start it.
         var startRequest = StartRequest.known

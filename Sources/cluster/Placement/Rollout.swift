@@ -51,7 +51,7 @@ package struct Rollout: Equatable, Sendable {
     /// When `step` has more to do though nothing new is seen.
     package private(set) var due = Instant.never
 
-    /// `left` run well as before, the first to be changed first; `begun` have the new text.
+    /// `left` are healthy with the old text, in the order of their turns; `begun` have the new text.
     package init(
         _ policy: UpdatePolicy, left: [String], begun: [String], isWayBack: Bool = false,
         at now: Instant
