@@ -45,7 +45,7 @@ package struct BlobPlacement {
 
     /// The number of machines that have the rarest of the image's blobs.
     package func copies(of image: PushedImage) -> Int {
-        image.blobs.map { holders(of: $0.sha256).count }.min() ?? 0
+        image.blobs.map { blob in nonempty.count { $0.has(blob.sha256) } }.min() ?? 0
     }
 
     /// The machines that have any of the image's blobs.

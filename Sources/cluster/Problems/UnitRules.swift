@@ -47,7 +47,12 @@ struct UnitRules {
         if !isPending, !states.isEmpty, states.allSatisfy({ $0 == .healthy }) {
             return recovery(of: unit, locations).map { [$0] } ?? []
         }
-        guard let spec = specs[unit]?.spec else { return [] }
+        let isIdleJob =
+            !isPending && states.isEmpty
+            && view.currentRun(of: view.owner(of: unit)).map {
+                !$0.isScheduled && !$0.record.isService
+            } == true
+        guard !isIdleJob, let spec = specs[unit]?.spec else { return [] }
         var found =
             spec.isJob
             ? []

@@ -435,8 +435,11 @@ package struct UnitSpec: Equatable, Sendable {
     }
 
     private static func parseImage(_ text: String) throws(UnitFault) -> String {
-        let isPlain = text.allSatisfy {
-            $0.isASCII && ($0.isLetter || $0.isNumber || "._-/:@[]".contains($0))
+        let isPlain = text.unicodeScalars.allSatisfy {
+            switch $0 {
+            case "a"..."z", "A"..."Z", "0"..."9", ".", "_", "-", "/", ":", "@", "[", "]": true
+            default: false
+            }
         }
         guard isPlain, !text.hasPrefix("-"), text.utf8.count <= Limits.image else {
             throw UnitFault("invalid image '\(text)': expected [REGISTRY/]NAME[:TAG][@DIGEST]")

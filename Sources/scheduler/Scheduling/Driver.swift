@@ -34,12 +34,15 @@ package final class Driver<Machine: Core> {
 
     private func run(_ effects: [Machine.Effect]) {
         isPerforming = true
-        effects.forEach(perform)
-        while let event = queue.popFirst() { core.step(event, at: clock()).forEach(perform) }
-        queue = []
+        performAll(effects)
+        while !queue.isEmpty { performAll(core.step(queue.removeFirst(), at: clock())) }
+        if queue.startIndex > 0 { queue = [] }
         isPerforming = false
-        guard core.due != armed else { return }
-        armed = core.due
-        arm(armed)
+        if exchange(&armed, with: core.due) != armed { arm(armed) }
+    }
+
+    /// This class is not specialised, and a generic iterator costs more than most steps.
+    private func performAll(_ effects: [Machine.Effect]) {
+        for index in 0..<effects.count { perform(effects[index]) }
     }
 }

@@ -1,10 +1,38 @@
 package import Base
 
-/// What is to happen, in the order of time. Things at the same time come in an order that the seed
-/// draws, so that nothing can lean on the order in which they were planned.
+/// Events in the order of their times. The seed orders those with the same time, so that nothing can
+/// depend on the order in which they were added.
 package struct Schedule<Item> {
-    /// Small and plain, as the heap moves many of them; what is to happen stays where it is.
-    private struct Slot {
+    private var heap = Heap()
+    private var items: [Item?] = []
+    /// The free indices of `items`.
+    private var free: [Int] = []
+    private var generator: SeededGenerator
+    private var sequence: UInt64 = 0
+
+    package init(generator: SeededGenerator) { self.generator = generator }
+
+    var count: Int { items.count - free.count }
+
+    package mutating func add(_ item: Item, at time: Moment) {
+        sequence += 1
+        let place = free.popLast() ?? items.count
+        if place == items.count { items.append(item) } else { items[place] = item }
+        heap.insert(
+            .init(time: time.nanoseconds, tie: generator.next(), sequence: sequence, place: place))
+    }
+
+    package mutating func next() -> (time: Moment, item: Item)? {
+        guard let first = heap.popFirst() else { return nil }
+        free.append(first.place)
+        return (Moment(nanoseconds: first.time), items[first.place].take()!)
+    }
+}
+
+/// It is not generic, so it is as fast for other targets as for this one.
+private struct Heap {
+    /// The heap moves many of these, so the events themselves stay where they are.
+    struct Slot {
         var time: UInt64
         var tie: UInt64
         var sequence: UInt64
@@ -17,58 +45,31 @@ package struct Schedule<Item> {
         }
     }
 
-    private var heap: [Slot] = []
-    private var items: [Item?] = []
-    /// Places of `items` that are free.
-    private var free: [Int] = []
-    private var generator: SeededGenerator
-    private var sequence: UInt64 = 0
+    private var slots: [Slot] = []
 
-    package init(generator: SeededGenerator) { self.generator = generator }
-
-    var count: Int { heap.count }
-
-    package mutating func add(_ item: Item, at time: Moment) {
-        sequence += 1
-        let slot = Slot(
-            time: time.nanoseconds, tie: generator.next(), sequence: sequence, place: keep(item))
-        heap.append(slot)
-        var hole = heap.count - 1
+    mutating func insert(_ slot: Slot) {
+        slots.append(slot)
+        var hole = slots.count - 1
         while hole > 0 {
             let parent = (hole - 1) / 2
-            guard slot.isBefore(heap[parent]) else { break }
-            heap[hole] = heap[parent]
+            guard slot.isBefore(slots[parent]) else { break }
+            slots[hole] = slots[parent]
             hole = parent
         }
-        heap[hole] = slot
+        slots[hole] = slot
     }
 
-    private mutating func keep(_ item: Item) -> Int {
-        guard let place = free.popLast() else {
-            items.append(item)
-            return items.count - 1
-        }
-        items[place] = item
-        return place
-    }
-
-    package mutating func next() -> (time: Moment, item: Item)? {
-        guard let last = heap.popLast() else { return nil }
-        let first = heap.first ?? last
-        if !heap.isEmpty { sink(last) }
-        free.append(first.place)
-        return (Moment(nanoseconds: first.time), items[first.place].take()!)
-    }
-
-    /// Puts it where it belongs, beginning at the top, whose place is free.
-    private mutating func sink(_ slot: Slot) {
+    mutating func popFirst() -> Slot? {
+        guard let last = slots.popLast() else { return nil }
+        guard let first = slots.first else { return last }
         var hole = 0
-        while case var child = 2 * hole + 1, child < heap.count {
-            if child + 1 < heap.count, heap[child + 1].isBefore(heap[child]) { child += 1 }
-            guard heap[child].isBefore(slot) else { break }
-            heap[hole] = heap[child]
+        while case var child = 2 * hole + 1, child < slots.count {
+            if child + 1 < slots.count, slots[child + 1].isBefore(slots[child]) { child += 1 }
+            guard slots[child].isBefore(last) else { break }
+            slots[hole] = slots[child]
             hole = child
         }
-        heap[hole] = slot
+        slots[hole] = last
+        return first
     }
 }
