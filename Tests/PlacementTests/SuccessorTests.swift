@@ -48,6 +48,21 @@ import UnitFiles
         #expect(places == ["m2"])
     }
 
+    @Test mutating func aSuccessorThatStaysUnhealthyIsTriedOnAnotherMachine() throws {
+        try drain()
+        try report(.down, on: "m2", for: 1_000)
+        try report(.unwell, on: "m2", for: 300)
+        #expect(places == ["m1", "m2"])
+        cluster.add("m3")
+        try report(.unwell, on: "m2", for: 599)
+        #expect(places == ["m1", "m2"])
+        try report(.unwell, on: "m2", for: 1)
+        try cluster.turn()
+        #expect(places == ["m1", "m3"])
+        try report(.up, on: "m3", for: 5)
+        #expect(places == ["m3"])
+    }
+
     @Test mutating func aDrainThatIsCancelledKeepsTheHealthyCopy() throws {
         var hints = RolloutHints()
         hints.machines = ["m1": .avoided]

@@ -202,7 +202,7 @@ extension Placement {
             countFailing(job, on: host, old.condition == .hopeless ? -1 : 1)
         }
         if jobs[job].hasExtras, extras[job]?.successor?.host == host, assignment.reported != .up {
-            updateExtras(job) { $0.successor = nil }
+            extras[job]?.successor?.interrupt(at: planned)
         }
         let isCurrent = assignment.isAssigned && assignment.assigned?.revision == jobs[job].revision
         if !assignment.usesCapacity {

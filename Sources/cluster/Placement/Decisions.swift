@@ -1,5 +1,4 @@
 package import Base
-internal import Readiness
 internal import UnitFiles
 
 extension Placement {
@@ -167,7 +166,11 @@ extension Placement {
             return alarms.add(job, at: now + Limits.again)
         }
         assign(job, place, &decisions)
-        if jobs[job].assignments.count > 1 { leaveOthers(job, place, target, &decisions) }
+        if jobs[job].assignments.count > 1 {
+            leaveOthers(job, place, target, &decisions)
+        } else if jobs[job].hasExtras, extras[job]?.successor != nil {
+            updateExtras(job) { $0.successor = nil }
+        }
     }
 
     /// A unit that is nowhere does not wait until its failures are forgiven.
@@ -243,8 +246,7 @@ extension Placement {
     ) {
         let isThere =
             target == .held
-            || jobs[job].assignments[on: place].map { isSteady(job, $0) } == true
-                && hasProvenSuccessor(job, on: place)
+            || Successor.judge(job, on: place, in: &self, &decisions)
         let overlaps = kinds[jobs[job].kind!].need.lifecycle.overlaps
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
@@ -253,23 +255,6 @@ extension Placement {
                 release(job, Int(assignment.host), &decisions)
             }
         }
-    }
-
-    /// Whether the unit on `place` may replace a healthy one that is being drained.
-    private mutating func hasProvenSuccessor(_ job: Int, on place: Int) -> Bool {
-        let replacesHealthy = jobs[job].assignments.contains {
-            $0.host != place && $0.isAssigned && $0.reported == .up
-                && machines.hosts[Int($0.host)].machine?.isDraining == true
-        }
-        guard replacesHealthy else { return true }
-        guard jobs[job].assignments[on: place]?.reported == .up else { return false }
-        let known = extras[job]?.successor.flatMap { $0.host == place ? $0 : nil }
-        var timer = known?.timer ?? ReadinessTimer(.drain, at: planned)
-        timer.observe(.ready, at: planned)
-        let isProven = timer.verdict(at: planned) == .passed
-        updateExtras(job) { $0.successor = isProven ? nil : .init(host: place, timer: timer) }
-        if known == nil { alarms.add(job, at: timer.due) }
-        return isProven
     }
 
     /// There is no place for it. Better at one that does not suit than nowhere, but where others need the

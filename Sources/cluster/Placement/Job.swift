@@ -1,5 +1,4 @@
 internal import Base
-internal import Readiness
 internal import UnitFiles
 
 /// A unit on one machine: its assignment in the store, and the state that the machine reports.
@@ -118,11 +117,6 @@ struct UnitExtras: Equatable, Sendable {
         var since: Instant?
     }
 
-    struct Successor: Equatable, Sendable {
-        var host: Int
-        var timer: ReadinessTimer
-    }
-
     /// Capacity that is reserved for this unit while others are preempted.
     struct Claim: Equatable, Sendable {
         var host: Int
@@ -137,7 +131,6 @@ struct UnitExtras: Equatable, Sendable {
     /// The machine that it must leave, for preemption or for rebalancing.
     var mustLeave: Int?
     var isMovedForBalance = false
-    /// During a drain: where its successor is healthy, and since when.
     var successor: Successor?
     /// The units that name it in `MachineOf=`.
     var followers: [Int] = []

@@ -31,6 +31,12 @@ package struct ReadinessTerms: Equatable, Sendable {
     /// A unit on the machine to which a drain has taken it.
     package static let drain = Self(steady: .seconds(5))
 
+    /// The same for the scheduler, which tries another machine at the deadline. That doubles with
+    /// each miss, so that a unit which is only slow gets its time.
+    package static func successor(misses: Int) -> Self {
+        Self(steady: drain.steady, deadline: .seconds(300 << min(misses, 10)))
+    }
+
     /// The units of a volume on the machine that has received it.
     package static let move = Self(steady: .seconds(5), deadline: .seconds(300))
 
