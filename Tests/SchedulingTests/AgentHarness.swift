@@ -21,6 +21,7 @@ struct AgentHarness {
     private(set) var calls: [Agent.Call: StoreRequest] = [:]
     private(set) var published: [[UInt8]: [UInt8]] = [:]
     private(set) var isPublishing = false
+    private(set) var hasSavedClusterID = false
     private(set) var admission = Admission.admitted
     private(set) var log: [String] = []
     private(set) var connections = 0
@@ -154,7 +155,8 @@ struct AgentHarness {
         case .store(.watch): watches += 1
         case .publish(let key, let value): published[key] = value
         case .startPublishing: isPublishing = true
-        case .saveClusterID: break
+        case .readClusterID: break
+        case .saveClusterID: hasSavedClusterID = true
         case .bus(let effect): return perform(effect).map(Agent.Event.bus)
         case .file(let operation):
             perform(operation)

@@ -77,7 +77,9 @@ private func running() -> AgentHarness {
         #expect(harness.files.isEmpty && harness.calls[.deleteReport(unit)] != nil)
     }
 
-    @Test(arguments: [Agent.Event.store(.clusterChanged), .restored], [false, true])
+    @Test(
+        arguments: [Agent.Event.store(.clusterChanged), .savedCluster(isSame: false)],
+        [false, true])
     func aRestoredSingletonWaitsForTheLeader(_ restore: Agent.Event, isWithdrawn: Bool) {
         var harness = AgentHarness()
         harness.send(restore)
@@ -85,10 +87,32 @@ private func running() -> AgentHarness {
         harness.assign("b.service")
         harness.run("b.service")
         harness.wait(19)
-        #expect(harness.takeJobs() == ["start b.service"])
+        #expect(harness.takeJobs() == ["start b.service"] && !harness.hasSavedClusterID)
         if isWithdrawn { harness.assign(unit, "", .gone) }
         harness.wait(1)
         #expect(harness.takeJobs().contains("start \(unit)") != isWithdrawn)
+        #expect(harness.hasSavedClusterID)
+    }
+
+    @Test func aRestoredFileDoesNotRestartASingletonAtOnce() {
+        var harness = running()
+        harness.send(.store(.clusterChanged))
+        harness.assign(unit, "[Service]\n[X-Lifecycle]\nOverlap=no")
+        harness.wait(19)
+        #expect(harness.takeJobs() == [])
+        harness.wait(1)
+        #expect(harness.takeJobs() == ["restart \(unit)"])
+    }
+
+    @Test func aLateReplyDoesNotConfirmTheRemovalOfTheNextCopy() {
+        var harness = running()
+        harness.assign(unit, "", .gone)
+        harness.run(unit, through: ["deactivating", "inactive"])
+        harness.assign(unit)
+        harness.run(unit)
+        harness.assign(unit, "", .gone)
+        harness.reply(.deleteReport(unit), .done)
+        #expect(harness.calls[.deleteAssignment(unit)] == nil)
     }
 
     @Test func aLateRemovalSparesTheReportOfTheNextAssignment() {
@@ -100,7 +124,12 @@ private func running() -> AgentHarness {
             conditions = request.compare
         }
         let removal = AgentHarness.pair(unit, Assignment(target: .gone))
-        #expect(conditions == [Compare(target: .value, key: removal.key, value: removal.value)])
+        #expect(
+            conditions == [
+                Compare(target: .value, key: removal.key, value: removal.value),
+                Compare(
+                    result: .less, target: .mod, key: removal.key, number: removal.modRevision + 1),
+            ])
     }
 
     @Test func theOldProcessDoesNotPassForARejectedUnitFile() throws {

@@ -129,6 +129,9 @@ package struct Reconciler: Equatable, Sendable {
     /// Before a machine that cannot ask the store starts what it had before it was started itself.
     package static let storeTimeout = Instant.Span.seconds(15)
 
+    /// No unit that must not run twice is started or restarted, unless a claim protects it.
+    package var holdsSingletons = false
+
     private var names: [String] = []
     private var entries: [String: Entry] = [:]
     private var dirty: Set<String> = []
@@ -660,6 +663,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.desired?.isStarted = true
             return take(name, &entry, false, &actions)
         }
+        if holdsSingletons, entry.runtimeOptions.isSingleton, entry.claim != .held { return }
         entry.isStartRepeated = entry.startRequest == .doubtful
         if entry.desired?.isStarted == false || !entry.state.isRunning {
             entry.desired?.isStarted = true

@@ -8,6 +8,8 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var isExclusive = false
     package private(set) var isJob = false
     private var isOneshot = false
+    /// It must not run on two machines at once.
+    private(set) var isSingleton = false
     /// It is a service with `Ends=`.
     private(set) var mayEnd = false
     package var secrets: [String] = []
@@ -41,9 +43,11 @@ package struct RuntimeOptions: Equatable, Sendable {
         guard let name = try? UnitName(name) else { return }
         let file = UnitFile(text)
         var faults: [UnitFault] = []
-        let unitSpec = UnitSpec(file, of: name, &faults)
+        var unitSpec = UnitSpec(file, of: name, &faults)
+        // An assignment does not say to how many instances its template has been scaled.
+        unitSpec.count = 1
+        isSingleton = !unitSpec.isGlobal && !unitSpec.lifecycle.overlaps
         retry = unitSpec.retry
-
         isExclusive = unitSpec.isExclusive
         isJob = unitSpec.isJob
         isOneshot = file.value("Service", "Type") == "oneshot"

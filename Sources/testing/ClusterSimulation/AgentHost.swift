@@ -55,9 +55,9 @@ final class AgentHost {
             if node.host == nil { world.checker.willPublish(world, node, key, value) }
             records.set(key, value)
         case .startPublishing: records.begin()
-        case .saveClusterID:
-            let old = exchange(&node.savedCluster, with: process.cluster)
-            if old != nil, old != process.cluster { driver.send(.restored) }
+        case .readClusterID:
+            driver.send(.savedCluster(isSame: node.savedCluster.map { $0 == process.cluster }))
+        case .saveClusterID: node.savedCluster = process.cluster
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
         case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))

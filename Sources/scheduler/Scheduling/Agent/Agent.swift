@@ -34,6 +34,7 @@ package struct Agent: Core {
     /// The units that must not start from their saved assignments.
     var awaitingStore: Set<String> = []
     var nextPlan = Instant.never
+    var restoreDelayEnd = Instant.never
     var effects: [Effect] = []
     private(set) var record: MachineRecord
     private var registration: Registration
@@ -53,7 +54,7 @@ package struct Agent: Core {
     package var due: Instant {
         min(
             canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
-            assignments.nextRetry, assignments.restoreDelay.end, reports.due)
+            assignments.nextRetry, restoreDelayEnd, reports.due)
     }
 
     private var canPlan: Bool {
@@ -70,7 +71,8 @@ package struct Agent: Core {
         switch event {
         case .start(let saved): start(saved, at: now)
         case .store(let event): handle(event, at: now)
-        case .restored: assignments.restoreDelay.begin(at: now)
+        case .savedCluster(isSame: nil): effects.append(.saveClusterID)
+        case .savedCluster(let isSame?): if !isSame { beginRestoreDelay(at: now) }
         case .bus(let event): handle(event, at: now)
         case .file(let operation, let result): handle(result, of: operation, at: now)
         case .image(let event): handle(event, at: now)
@@ -110,7 +112,7 @@ package struct Agent: Core {
         if registration.due <= now { registration.attempt(at: now, &effects) }
         if storeDeadline <= now { runWithoutStore() }
         if assignments.nextRetry <= now { retryRemovals(at: now) }
-        if assignments.restoreDelay.end <= now { endRestoreDelay() }
+        if restoreDelayEnd <= now { endRestoreDelay() }
         if canPlan, nextPlan <= now { plan(at: time) }
         if fence.due <= now { fence.tick(at: now, &effects) }
         reports.setPulls(jobs.pulls, at: now)
@@ -151,7 +153,7 @@ package struct Agent: Core {
         step(&registration, &effects)
         guard registration.isAdmitted, !wasAdmitted else { return }
         effects += [
-            .publish(registration.key, record.encoded), .startPublishing, .saveClusterID,
+            .publish(registration.key, record.encoded), .startPublishing, .readClusterID,
             .store(.watch(SystemKeys.assignments(of: machine))),
         ]
     }
@@ -166,7 +168,7 @@ package struct Agent: Core {
         case .clusterChanged:
             registration.leaseLost(at: now, &effects)
             fence.clusterChanged(at: now, &effects)
-            assignments.restoreDelay.begin(at: now)
+            beginRestoreDelay(at: now)
             if registration.isAdmitted { readAssignmentsAgain() }
         }
     }

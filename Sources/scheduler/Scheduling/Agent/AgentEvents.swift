@@ -6,8 +6,8 @@ extension Agent {
     package enum Event: Equatable, Sendable {
         case start(saved: [SavedUnit])
         case store(StoreEvent<Call>)
-        /// The assignments that follow are from another cluster than the saved ones.
-        case restored
+        /// Whether the saved assignments are from the store's present cluster; nil if no ID is saved.
+        case savedCluster(isSame: Bool?)
         case bus(BusEvent)
         case file(FileOperation, FileResult)
         case image(ImageEvent)
@@ -26,7 +26,9 @@ extension Agent {
         case publish([UInt8], [UInt8]?)
         /// Nothing is published before this.
         case startPublishing
-        /// Saves the cluster's ID beside the assignments. Answered by `restored` if it replaces another.
+        /// Answered by `savedCluster`.
+        case readClusterID
+        /// Saves the cluster's ID beside the assignments.
         case saveClusterID
         case bus(BusEffect)
         /// Performed before the next effect, and completed by `file`.

@@ -15,7 +15,8 @@ struct Assignments {
     var retries: [(unit: String, due: Instant)] = []
     /// Removals that are confirmed when the unit's lock has been released.
     var awaitingUnlock: Set<String> = []
-    var restoreDelay = RestoreDelay()
+    /// The highest mod revision of the assignments that have arrived.
+    var revision: Int64 = 0
 
     var nextRetry: Instant { retries.first?.due ?? .never }
 }
@@ -29,6 +30,7 @@ extension Agent {
         case .changes(let events):
             for event in events {
                 guard let pair = event.kv, let name = unitName(pair) else { continue }
+                assignments.revision = max(assignments.revision, pair.modRevision)
                 event.type == .put ? set(name, pair.value, isFromSnapshot: false) : remove(name)
             }
         case .interrupted(let reason):
@@ -39,7 +41,7 @@ extension Agent {
 
     /// The revision that the watch has reached means nothing in another cluster.
     mutating func readAssignmentsAgain() {
-        effects += [.store(.unwatchAll), .saveClusterID, .store(.watch(prefix))]
+        effects += [.store(.unwatchAll), .store(.watch(prefix))]
     }
 
     private mutating func load(_ pairs: [KeyValue]) {
@@ -51,7 +53,7 @@ extension Agent {
                 "'\(name)' runs here, but the store has no assignment for it; leaving it running")
         }
         reconciler.keep(only: names)
-        assignments.restoreDelay.dropAll()
+        assignments.revision = pairs.map(\.modRevision).max() ?? 0
         for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
         for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
         (hasAssignments, awaitingStore) = (true, [])
@@ -66,7 +68,6 @@ extension Agent {
 
     private mutating func remove(_ name: String) {
         assignments.unchecked[name] = nil
-        assignments.restoreDelay.drop(name)
         if assignments.rejected.remove(name) != nil { publish(nil, of: name) }
         reconciler.missing(name)
     }
@@ -89,18 +90,8 @@ extension Agent {
         guard reconciler.runtimeOptions(of: name) == nil else {
             return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
         }
-        guard !assignments.restoreDelay.holds(assignment, of: name) else {
-            return effects.log(
-                .info, "delaying '\(name)': the store was restored, and it may run elsewhere")
-        }
         assignments.unchecked[name] = (assignment, isFromSnapshot)
         effects.append(.file(.findHostUnit(name)))
-    }
-
-    mutating func endRestoreDelay() {
-        for (name, assignment) in assignments.restoreDelay.finish() {
-            set(name, assignment.encoded, isFromSnapshot: true)
-        }
     }
 
     /// Accepts a new unit, unless it would override one of the host's own.
@@ -158,21 +149,27 @@ extension Agent {
             return
         }
         let report = SystemKeys.report(of: unit, by: machine)
-        let request = TxnRequest(compare: [isGone(unit)], success: [.delete(report)])
+        let request = TxnRequest(compare: isStillGone(unit), success: [.delete(report)])
         effects.append(.store(.call(.deleteReport(unit), .transact(request))))
     }
 
-    /// A request may reach the store only after the unit has been assigned here again.
-    private func isGone(_ unit: String) -> Compare {
-        Compare(target: .value, key: prefix + unit.utf8, value: Assignment(target: .gone).encoded)
+    /// A request may reach the store only after the unit has been assigned here again, and even
+    /// after the order to remove that copy.
+    private func isStillGone(_ unit: String) -> [Compare] {
+        let key = prefix + unit.utf8
+        return [
+            Compare(target: .value, key: key, value: Assignment(target: .gone).encoded),
+            Compare(result: .less, target: .mod, key: key, number: assignments.revision + 1),
+        ]
     }
 
     /// Deletes the assignment, unless the unit has been assigned here again.
     mutating func deleteAssignment(_ unit: String) {
+        guard !isBack(unit) else { return }
         let key = prefix + Array(unit.utf8)
         // A worker cannot write its assignments; a member deletes the key for it.
         let operation = workerRequests.map { Operation.put($0 + key, []) } ?? .delete(key)
-        let request = TxnRequest(compare: [isGone(unit)], success: [operation])
+        let request = TxnRequest(compare: isStillGone(unit), success: [operation])
         effects.append(.store(.call(.deleteAssignment(unit), .transact(request))))
     }
 
@@ -195,10 +192,12 @@ extension Agent {
         if assignments.awaitingUnlock.remove(unit) != nil { resumeRemoval(unit) }
     }
 
-    /// The unit may have been assigned here again in the meantime.
+    private func isBack(_ unit: String) -> Bool {
+        reconciler.runtimeOptions(of: unit) != nil || assignments.rejected.contains(unit)
+    }
+
     private mutating func resumeRemoval(_ unit: String) {
-        guard reconciler.runtimeOptions(of: unit) == nil, !assignments.rejected.contains(unit)
-        else { return }
+        guard !isBack(unit) else { return }
         confirmRemoval(unit)
     }
 }

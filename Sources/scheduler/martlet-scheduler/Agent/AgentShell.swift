@@ -116,6 +116,10 @@ final class AgentShell {
         case .startPublishing:
             records.resume()
             volumes.start()
+        case .readClusterID:
+            let saved = UnitInstaller.text(at: clusterIDPath)
+            runner.send(
+                .savedCluster(isSame: saved.map { $0 == client.clusterID?.description ?? $0 }))
         case .saveClusterID: saveClusterID()
         case .bus(let effect): bus.perform(effect)
         case .image(let effect): images.perform(effect)
@@ -127,11 +131,11 @@ final class AgentShell {
     }
 
     /// The name begins with a dot, because the other files there are assignments.
+    private var clusterIDPath: String { installer.stateDirectory + "/.cluster" }
+
     private func saveClusterID() {
-        let path = installer.stateDirectory + "/.cluster"
-        let old = UnitInstaller.text(at: path)
-        guard let new = client.clusterID?.description, new != old else { return }
-        if old != nil { runner.send(.restored) }
+        guard let new = client.clusterID?.description else { return }
+        let path = clusterIDPath
         do {
             try SmallFile.replace(path, Array(new.utf8), mode: 0o600)
         } catch {
