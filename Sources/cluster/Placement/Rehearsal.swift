@@ -44,6 +44,12 @@ package struct Rehearsal {
             if let volume = placement.anchor(of: unit, on: machine.name) {
                 return .staysWithData(name, volume)
             }
+            if placement.statuses(of: unit).contains(where: { $0.assigned == nil }),
+                reasons[name] == nil
+            {
+                let advice = "start it again, or run 'martlet unit destroy \(name)'"
+                return .stays(name, because: "a restore has lost its record; \(advice)")
+            }
             return .stays(name, because: reasons[name] ?? "the unit keeps running there")
         }
     }

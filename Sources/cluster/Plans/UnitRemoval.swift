@@ -43,9 +43,11 @@ package struct UnitRemoval {
 extension ClusterView {
     /// The puts that make machines remove those copies of a unit or template for which the store has
     /// no assignment, as after a restore.
-    package func removals(ofUnassigned name: UnitName) -> [(key: [UInt8], value: [UInt8])] {
+    package func removals(
+        ofUnassigned name: UnitName, except isWanted: (String) -> Bool = { _ in false }
+    ) -> [(key: [UInt8], value: [UInt8])] {
         placedUnits(of: name).flatMap { unit in
-            (locations[unit] ?? []).filter { $0.assignment == nil }.map {
+            (locations[unit] ?? []).filter { $0.assignment == nil && !isWanted(unit) }.map {
                 (
                     key: SystemKeys.assignments + Array("\($0.machine)/\(unit)".utf8),
                     value: Assignment(target: .gone).encoded

@@ -13,6 +13,8 @@ struct Deployment {
 
     private(set) var timers: Timers
     private(set) var operations: [Operation] = []
+    /// What the operations require, besides an unchanged record.
+    private(set) var conditions: [Compare] = []
     /// The next record; nil if it is deleted.
     var result: ProjectRecord? { isDeleted ? nil : record }
 
@@ -36,11 +38,29 @@ struct Deployment {
 
     mutating func advance() {
         observe()
+        let (services, wasDeploying) = (record.services, record.phase == .deploying)
         switch record.phase {
         case .deploying: deploy()
         case .rollingBack: rollBack()
         case .removing: remove()
         case .deployed, .rolledBack, .unrecognized: break
+        }
+        // The step that begins a rollback is repeated until it is stored, so it gets no condition.
+        guard !wasDeploying || record.phase != .rollingBack else { return }
+        for service in services { removeStrays(of: service) }
+    }
+
+    /// After a restore, instances beyond the count may run without an assignment. The scheduler
+    /// leaves those alone, so the deployment would wait for them in vain.
+    private mutating func removeStrays(of service: ProjectService) {
+        let isToBeWritten = [.add, .update].contains(service.change) && service.step == .notApplied
+        guard service.change != .ignore, !isToBeWritten, let name = keys.unit(of: service) else {
+            return
+        }
+        for (key, value) in view.removals(ofUnassigned: name, except: view.shouldRun)
+        where conditions.count < Limits.strays {
+            conditions.append(Compare(target: .mod, key: key, number: 0))
+            operations.append(.put(key, value))
         }
     }
 

@@ -8,4 +8,6 @@ enum Limits {
     static let shortestCheck = Instant.Span.seconds(30)
     /// Characters of a secret's name before its version.
     static let secretStem = 42
+    /// The most instances without an assignment that one step of a deployment removes.
+    static let strays = 16
 }

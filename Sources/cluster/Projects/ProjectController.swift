@@ -18,12 +18,13 @@ package struct ProjectController {
         /// The rollback begins, and `ProjectRecord.log` is to be filled first.
         package let needsLog: Bool
         let operations: [Operation]
+        let conditions: [Compare]
 
         package var transaction: TxnRequest {
             let key = ProjectKeys(project: project).record
             let own: Operation = record.map { .put(key, $0.encoded) } ?? .delete(key)
             return TxnRequest(
-                compare: [Compare(target: .mod, key: key, number: revision)],
+                compare: [Compare(target: .mod, key: key, number: revision)] + conditions,
                 success: operations + [own])
         }
     }
@@ -45,7 +46,8 @@ package struct ProjectController {
                 time: time)
             deployment.advance()
             timers[key] = deployment.timers
-            guard var next = deployment.result, next != record else {
+            guard var next = deployment.result, next != record || !deployment.operations.isEmpty
+            else {
                 return deployment.result == nil ? step(name, nil, deployment, view) : nil
             }
             if next.phase != record.phase { next.since = time.nanoseconds }
@@ -59,6 +61,6 @@ package struct ProjectController {
         Step(
             project: name, record: next, revision: view.projectRevisions[name] ?? 0,
             needsLog: view.projects[name]?.phase == .deploying && next?.phase == .rollingBack,
-            operations: deployment.operations)
+            operations: deployment.operations, conditions: deployment.conditions)
     }
 }

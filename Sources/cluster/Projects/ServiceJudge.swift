@@ -107,13 +107,19 @@ struct ServiceJudge {
         status.unready = status.state == .started ? "\(status.unit)/\(status.machine)" : nil
         status.state = all.map(\.state).max() ?? .completed
         (status.healthy, status.desired) = (own.count(where: \.isReady), own.count)
-        status.restarts = units.flatMap { view.currentLocations($0.description) }.compactMap(
-            \.report
-        )
-        .filter { $0.hash == desired.hash }.reduce(0) { $0 + UInt64($1.automaticRestarts) }
+        status.restarts = units.reduce(0) { $0 + restarts(of: $1.description, desired, spec) }
         status.wasCrashing = units.contains { view.openCrashLoop(of: $0.description) != nil }
         addUpdate(of: name, service, to: &status)
         return status
+    }
+
+    /// Of two copies the better counts, because the other may be the trial of a bad release.
+    private func restarts(of unit: String, _ desired: UnitWish, _ spec: UnitSpec) -> UInt64 {
+        let reports = view.currentLocations(unit).compactMap(\.report).filter {
+            $0.hash == desired.hash
+        }
+        let counts = reports.map { UInt64($0.automaticRestarts) }
+        return spec.isGlobal ? counts.reduce(0, +) : counts.min() ?? 0
     }
 
     /// Whether the unit is deleted and has stopped. `isStrict` also waits for offline machines.

@@ -15,6 +15,7 @@ struct ServiceTimer {
     /// The instance that runs and is not healthy yet, and since when.
     private var unready: (unit: String, since: Instant)?
     private var mostHealthy = 0
+    private var lastRestart: Instant?
     private var startedSince: Instant?
 
     var terms: ReadinessTerms { timer.terms }
@@ -48,6 +49,7 @@ struct ServiceTimer {
     }
 
     mutating func observe(_ status: ServiceStatus, at now: Instant) {
+        if status.restarts > self.status.restarts { lastRestart = now }
         self.status = status
         // An instance that only starts says less than one that has failed.
         if !status.unit.isEmpty,
@@ -82,7 +84,12 @@ struct ServiceTimer {
 
     /// Why it is given up; nil while it may still become healthy.
     func failure(under terms: ReadinessTerms, at now: Instant) -> String? {
-        guard !status.isReady else { return nil }
+        guard !status.isReady else {
+            // It may look ready at every pass, and restart between them.
+            let verdict = lastRestart.map { timer.verdict(at: $0, under: terms) }
+            return verdict == .failed(.deadline)
+                ? "still restarting after \(terms.deadline?.words ?? "")" : nil
+        }
         switch timer.verdict(at: now, under: terms) {
         case .failed(.keptFailing): return status.detail
         case .failed(.failed): return suspect?.state == .failing ? suspect?.detail : status.detail

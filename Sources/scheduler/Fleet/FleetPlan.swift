@@ -205,7 +205,7 @@ private struct RequestHandler {
         case "DELETE":
             try refuseCountedInstance(name)
             let unit = (try? UnitName(name)).flatMap { $0.description == name ? $0 : nil }
-            let removals = unit.map(cluster.removals(ofUnassigned:)) ?? []
+            let removals = unit.map { cluster.removals(ofUnassigned: $0) } ?? []
             let changes =
                 (cluster.desiredStates[name] == nil ? [] : [change(name, nil)])
                 + removals.map { FleetPlan.Change(key: $0.key, value: $0.value) }
