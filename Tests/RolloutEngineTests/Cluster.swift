@@ -88,7 +88,11 @@ struct Cluster {
         return (1...plan.waves).map { wave in plan.steps.filter { $0.wave == wave }.map(\.machine) }
     }
 
-    mutating func start() throws { view[kind] = try plan().rollout(at: now) }
+    /// The scheduler has led for a long time.
+    mutating func start() throws {
+        view[kind] = try plan().rollout(at: now)
+        inputs.watch(view, at: 0)
+    }
 
     /// Runs the controller after this many seconds, and returns the summary without its deadline.
     @discardableResult

@@ -197,6 +197,17 @@ import Wire
         }
     }
 
+    @Test mutating func itWaitsForTheRollbackOfARelease() throws {
+        cluster.kind = .release
+        try cluster.start()
+        cluster.view.updateRecords["w"]?.version = "2"
+        try cluster.control(.rollBack)
+        cluster.kind = .config
+        #expect(cluster.advance().hasSuffix("waiting for the rollout of version 2"))
+        cluster.kind = .release
+        #expect(cluster.beginWave() == ["w"])
+    }
+
     @Test mutating func aReleaseWaitsForIt() throws {
         cluster.kind = .release
         try cluster.start()

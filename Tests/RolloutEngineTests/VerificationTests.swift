@@ -133,6 +133,17 @@ import Wire
                 "version 2 failed on 'w': service 'web' passes its checks, but"))
     }
 
+    @Test mutating func aProblemFromBeforeAnOutageIsNotAccepted() throws {
+        cluster.run("db.service", on: ["m1"])
+        cluster.view.apply(
+            .report(of: "db.service", on: "m1", UnitReport(active: "failed", hopeless: true)))
+        try cluster.start()
+        cluster.inputs.watch(nil, at: cluster.time)
+        #expect(cluster.advance().contains("'db.service' has failed"))
+        cluster.set("db.service", on: "m1")
+        #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
+    }
+
     @Test mutating func whatIsOnlyStartingWhenTheRolloutBeginsIsJudged() throws {
         cluster.run("db.service", on: ["m1"])
         cluster.view.apply(.report(of: "db.service", on: "m1", UnitReport(active: "activating")))

@@ -154,7 +154,9 @@ package struct RolloutController {
         let (end, findings) = (
             max(rollout.stepSince, rollout.since) + RolloutLimits.steady, findings
         )
-        let starting = findings.transitions.first {
+        // A problem may be from before an outage, until the machines have renewed their reports.
+        let isStale = inputs.watchedSince.map { time < $0 + RolloutLimits.freshReports } == true
+        let starting = (findings.transitions + (isStale ? findings.baseline : [])).first {
             $0.isOfApplication && !findings.isOnChanged($0)
         }
         guard time < end, let starting else { return true }

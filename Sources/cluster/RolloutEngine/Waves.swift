@@ -88,11 +88,24 @@ extension RolloutController {
         return !record.followsStages || [record.staged, record.version].contains(rollout.version)
     }
 
-    /// One wave at a time is judged. A cloud-config goes first: it is quick, and may be a repair.
+    /// One wave at a time is judged. A rollback goes first, because something is broken until it
+    /// ends. Otherwise a cloud-config does: it is quick, and may be a repair.
     var otherRollout: ReleaseRollout? {
-        cluster.active(rollout.kind.other).flatMap {
-            $0.phase == .running && ($0.kind == .config || !$0.waveMachines.isEmpty) ? $0 : nil
+        guard let other = cluster.active(rollout.kind.other), other.phase == .running else {
+            return nil
         }
+        let isFirst =
+            other.kind == .config
+            ? !undoesRelease(rollout, before: other) : undoesRelease(other, before: rollout)
+        return isFirst || !other.waveMachines.isEmpty ? other : nil
+    }
+
+    /// A rollback that waits for a machine to return leaves its turn to the cloud-config.
+    private func undoesRelease(_ release: ReleaseRollout, before config: ReleaseRollout) -> Bool {
+        release.rollingBack && !config.rollingBack
+            && release.machines.contains {
+                release.hasChanged($0, in: cluster) && cluster.machines[$0.name] != nil
+            }
     }
 
     /// Whether nothing else is going down, and nothing has broken.
