@@ -547,7 +547,7 @@ let package = Package(
             "testing/ClusterSimulation",
             [
                 "UpdateSimulation", "UpdateEngine", "Leading", "Compose", "Projects",
-                "RolloutEngine",
+                "RolloutEngine", "Plans",
                 "VolumeControl", "Problems", "NetworkModel", "Offers",
                 "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
                 "Volumes", "Wire", "Base",
@@ -556,7 +556,7 @@ let package = Package(
             "testing/UpdateSimulation",
             [
                 "Records", "RolloutEngine", "UnitFiles", "ClusterModel", "UpdateEngine",
-                "BootSlots", "Placement", "Wire", "Base",
+                "BootSlots", "Placement", "Problems", "Wire", "Base",
             ]),
         program(
             "testing/martlet-simulate",

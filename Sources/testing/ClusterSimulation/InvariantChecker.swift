@@ -97,10 +97,11 @@ struct InvariantChecker {
         view.rollouts.value(ofUnit: name.description)?.phase == .stopped
     }
 
-    /// Whether its new unit file fits on no machine, so that it keeps the old one, with a recorded
-    /// reason.
+    /// Whether its new unit file fits on no machine where it works, so that it keeps the old one,
+    /// with a recorded reason.
     private func isCramped(
-        _ name: UnitName, _ unitSpec: UnitSpec, on place: String, _ view: LeaderView, _ world: World
+        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, on place: String,
+        _ view: LeaderView, _ world: World
     ) -> Bool {
         guard view.pendingReason(name.description) != nil, let machine = view.machine(place) else {
             return false
@@ -110,6 +111,7 @@ struct InvariantChecker {
             && world.nodes.allSatisfy { node in
                 views.contains { $0.obstacle(name, unitSpec, on: node.name, world) != nil }
                     || view.isReplaced(name, unitSpec, on: node.name, world)
+                    || UnitBehavior(desired.text).alwaysFails(node.name)
             }
     }
 
@@ -151,7 +153,7 @@ struct InvariantChecker {
         if waitsForData, running.count <= 1 { return nil }
         if unitSpec.isJob, running.isEmpty, view.followsPendingInstance(name, world) { return nil }
         if running.count == 1, running[0].systemd.units[unit]!.running != desired.text,
-            isCramped(name, unitSpec, on: running[0].name, view, world)
+            isCramped(name, desired, unitSpec, on: running[0].name, view, world)
         {
             return nil
         }

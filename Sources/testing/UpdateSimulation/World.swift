@@ -1,6 +1,7 @@
 internal import Base
 internal import BootSlots
 internal import ClusterModel
+internal import Problems
 internal import RolloutEngine
 internal import UnitFiles
 internal import UpdateEngine
@@ -225,7 +226,7 @@ final class World {
 
     func run(trace: ((String) -> Void)?) {
         var traced = ""
-        while report.violation == nil, !isOver {
+        while report.violation == nil, !isOver, !awaitsRepair {
             time += 1
             step()
             if let trace, state != exchange(&traced, with: state) { trace("\(time): \(state)") }
@@ -233,7 +234,7 @@ final class World {
         }
         report.seconds = time
         report.units = applications.first?.count ?? 0
-        if report.violation == nil { checkEnd() }
+        if report.violation == nil, isOver { checkEnd() }
     }
 
     private func step() {
@@ -304,6 +305,16 @@ final class World {
 
     private var hasOfferEnded: Bool {
         machines[0].release == offered || machines[0].journal.rejected.contains("\(offered)")
+    }
+
+    /// A restore has made the cluster forget a canary of the bad release, and health says that no
+    /// rollout can begin while that is broken.
+    private var awaitsRepair: Bool {
+        time > Self.faultTime && report.restores > 0 && cluster.activeRollout?.isPlanning == true
+            && machines.contains { machine in
+                applications.contains { isBroken($0, by: .release, on: machine) }
+            }
+            && cluster.problems(at: now).contains { $0.kind == .rolloutBlocked }
     }
 
     private var isOver: Bool {

@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import Plans
 import Projects
 import Records
 import RolloutEngine
@@ -64,6 +65,7 @@ final class ApplicationOperator {
         world.after(generator.around(world.scenario.think)) { [unowned self] in
             if world.store.unavailableSince == nil {
                 resume()
+                destroyNamedUnits()
                 if !world.isHealed,
                     let action = world.scenario.actions.randomElement(using: &generator)
                 {
@@ -103,6 +105,19 @@ final class ApplicationOperator {
             guard let rollout = trial.view.active(kind), willResume(rollout) else { continue }
             if rollout.phase == .halted, world.isHealed { resumedHalts += 1 }
             control(.resume(skipping: []), kind)
+        }
+    }
+
+    /// Follows the advice of a rollout that a unit without a record blocks.
+    private func destroyNamedUnits() {
+        guard let advice = trial.view.activeRollout?.waiting, world.store.cluster > 0 else {
+            return
+        }
+        for unit in trial.view.locations.keys.sorted()
+        where advice.contains("martlet unit destroy \(unit)") {
+            world.note("user: destroy \(unit)")
+            world.commit(
+                trial.view.removals(ofUnassigned: world.unitName(unit)).map { .put($0, $1) })
         }
     }
 

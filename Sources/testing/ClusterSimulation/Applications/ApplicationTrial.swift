@@ -61,8 +61,8 @@ final class ApplicationTrial {
     private func tick() {
         followQuorum()
         let hasLeader = world.nodes.contains { $0.daemon?.dispatcher?.leadership != nil }
-        if !hasLeader || !hosts.allSatisfy(\.isInTouch) { lastDisturbance = world.now }
         for host in hosts where host.node.hasPower { host.tick() }
+        if !hasLeader || !hosts.allSatisfy(\.isInTouch) { lastDisturbance = world.now }
         if project.roles.contains(.cache),
             let rollout = view.configRollout.flatMap({ bug?.corrupt($0) })
         {

@@ -152,6 +152,12 @@ final class OutcomeChecks {
             ? "\(name) does not take the release of its source: \(host.updater.activity)" : nil
     }
 
+    private func hasListedCrashLoop(_ role: Role) -> Bool {
+        trial.view.locations.keys.contains {
+            $0.hasPrefix("\(DrawnProject.name):\(role)") && trial.view.openCrashLoop(of: $0) != nil
+        }
+    }
+
     private func divergence(of role: Role) -> String? {
         let copies = trial.hosts.flatMap(\.copies).filter { $0.role == role }
         guard !role.ends else {
@@ -160,7 +166,7 @@ final class OutcomeChecks {
         // `checkJudged` limits where a bad change may stay, and `checkHealth` requires the reason.
         let needed: [Role] = role == .web && trial.project.webNeedsDatabase ? [.web, .db] : [role]
         if trial.hosts.contains(where: { host in needed.contains { host.defect(of: $0) != nil } }),
-            works(role) || outage(of: role) > Limits.plannedOutage
+            works(role) || outage(of: role) > Limits.plannedOutage || hasListedCrashLoop(role)
         {
             return nil
         }
