@@ -144,7 +144,7 @@ struct TestCluster {
             guard second >= began + 2 else { continue }
             (running[unit], stopping[unit]) = (nil, nil)
             put(SystemKeys.report(of: unit, by: "m1"), nil)
-            put(SystemKeys.assignments(of: "m1") + unit.utf8, nil)
+            put(SystemKeys.assignments + "m1/\(unit)".utf8, nil)
             events.append("\(second) gone \(unit)")
         }
     }
@@ -153,7 +153,7 @@ struct TestCluster {
         let version = UnitReport.version(spec.hash, spec.restarts)
         if running[unit]?.version != version { running[unit] = (version, second) }
         stopping[unit] = nil
-        put(SystemKeys.assignments(of: "m1") + unit.utf8, nil)
+        put(SystemKeys.assignments + "m1/\(unit)".utf8, nil)
         let words = UnitFile(spec.text).value("Container", "Exec")!.split(separator: " ")
         let isDue = second - running[unit]!.since >= words.last.flatMap { UInt64($0) } ?? 0
         var report = UnitReport(active: "active", hash: spec.hash, restarts: spec.restarts)
