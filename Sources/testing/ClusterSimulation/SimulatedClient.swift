@@ -162,6 +162,8 @@ final class SimulatedOwnRecords {
     private var keeper: SimulatedLeaseKeeper?
     private var isBusy = false
     private var isSilent = true
+    /// The number of the latest write. The session keeps an earlier one from being repeated after it.
+    private var sequence = 0
 
     init(_ process: Process) { self.process = process }
 
@@ -186,8 +188,9 @@ final class SimulatedOwnRecords {
         let writes = keys.map { key in
             wanted[key].map { SimulatedStore.Write.put(key, $0) } ?? .delete(key)
         }
-        process.ask {
-            $0.commit(writes, lease: lease)
+        sequence += 1
+        process.ask { [self, number = sequence] in
+            number == sequence ? $0.commit(writes, lease: lease) : .done
         } then: { [self] outcome in
             isBusy = false
             if outcome != .done { dirtyKeys = keys.filter { !dirtyKeys.contains($0) } + dirtyKeys }

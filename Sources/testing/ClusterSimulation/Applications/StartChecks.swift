@@ -104,10 +104,19 @@ final class StartChecks {
         endings.removeAll { $0.machine == node.name && $0.recorded == nil }
     }
 
-    /// The backup does not know of later ends, and may bring back an order to run again.
+    /// The backup does not know of later starts and ends, and may bring back an order to run again.
     func willRestore(_ backup: SimulatedStore) {
         let lost = endings.filter { $0.recorded ?? .max > backup.changes.count }.map(\.build)
         endings.removeAll { lost.contains($0.build) }
+        for host in trial.hosts {
+            for copy in host.copies where copy.role.ends {
+                let stored = backup[SystemKeys.assignments(of: host.node.name) + copy.unit.utf8]
+                let build = copy.container.build
+                if Assignment(stored: stored)?.text.contains(build.reference) != true {
+                    allowRerun(of: build)
+                }
+            }
+        }
     }
 
     private func checkFirstRun(of build: Build, as unit: String, on host: ApplicationHost) {
