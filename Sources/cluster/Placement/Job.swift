@@ -113,6 +113,8 @@ struct UnitExtras: Equatable, Sendable {
     struct Failure: Equatable, Sendable {
         var host: Int
         var revision: UInt64
+        /// The unit runs there, and that does not count as its recovery.
+        var isRunning: Bool
         /// Nil: not timestamped yet; the next plan does that.
         var since: Instant?
     }

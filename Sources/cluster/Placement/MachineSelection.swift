@@ -346,7 +346,7 @@ extension Placement {
     mutating func bar(_ job: Int, _ host: Int) -> Obstacle? {
         if let obstacle = dataObstacle(job, host) { return obstacle }
         let revision = jobs[job].revision
-        let hasFailed = extras[job]?.failures.contains {
+        let failure = extras[job]?.failures.first {
             $0.host == host && $0.revision == revision
         }
         // A failure that is reported during a removal is recorded without its revision.
@@ -355,7 +355,7 @@ extension Placement {
             assignment?.assigned != nil && assignment?.condition == .hopeless
             && assignment?.version == jobs[job].version && jobs[job].target == .running
         // It stays where it is up after all, and where it has nowhere else to go.
-        if hasFailed == true || isFailing, assignment?.condition != .up,
+        if failure != nil || isFailing, assignment?.condition != .up || failure?.isRunning == true,
             !kinds[jobs[job].kind!].need.isGlobal, anchor(of: job, on: host) == nil
         {
             return .failed

@@ -221,10 +221,11 @@ extension Placement {
 
     // MARK: From where it fails
 
-    mutating func fail(_ job: Int, _ host: Int, _ revision: UInt64) {
+    mutating func fail(_ job: Int, _ host: Int, _ revision: UInt64, isRunning: Bool = false) {
         updateExtras(job) {
             $0.failures.removeAll { $0.host == host }
-            $0.failures.append(UnitExtras.Failure(host: host, revision: revision))
+            $0.failures.append(
+                UnitExtras.Failure(host: host, revision: revision, isRunning: isRunning))
         }
         failures.append(job)
     }

@@ -33,9 +33,9 @@ struct Successor: Equatable, Sendable {
         }
         var next = Successor(on: host, misses: known?.misses ?? 0, at: now)
         if let known, known.host == host { next = known }
-        // The time of a pull does not count.
-        if !copy.isRunning || !next.hasRun { next.timer.noteProgress(at: now) }
-        next.hasRun = copy.isRunning
+        // The time before its first start, as for a pull, does not count.
+        if !next.hasRun { next.timer.noteProgress(at: now) }
+        next.hasRun = next.hasRun || copy.isRunning
         let isReady = isSteady && copy.reported == .up
         next.timer.observe(isReady ? .ready : .starting, at: now)
         let verdict = next.timer.verdict(at: now)
@@ -44,7 +44,7 @@ struct Successor: Equatable, Sendable {
             next = Successor(on: host, misses: next.misses + 1, at: now)
             placement.touch(job)
         }
-        if verdict == .waiting, copy.isRunning, next.timer.due != next.alarm {
+        if verdict == .waiting, next.hasRun, next.timer.due != next.alarm {
             next.alarm = next.timer.due
             placement.alarms.add(job, at: next.alarm)
         }
@@ -66,7 +66,7 @@ struct Successor: Equatable, Sendable {
         _ decisions: inout [Placement.Decision]
     ) {
         let earlier = placement.extras[job]?.failures ?? []
-        placement.fail(job, host, placement.jobs[job].revision)
+        placement.fail(job, host, placement.jobs[job].revision, isRunning: true)
         guard placement.choose(job) != nil else {
             return placement.updateExtras(job) { $0.failures = earlier }
         }
