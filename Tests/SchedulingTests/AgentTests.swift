@@ -86,7 +86,11 @@ private func running() -> AgentHarness {
         harness.assign(unit, "[Service]\n[X-Lifecycle]\nOverlap=no")
         harness.assign("b.service")
         harness.run("b.service")
-        harness.wait(19)
+        harness.wait(5)
+        if restore == .store(.clusterChanged) {
+            harness.reply(.claimMachineID, .granted(lease: 1, ttl: 10))
+        }
+        harness.wait(14)
         #expect(harness.takeJobs() == ["start b.service"] && !harness.hasSavedClusterID)
         if isWithdrawn { harness.assign(unit, "", .gone) }
         harness.wait(1)
@@ -94,11 +98,13 @@ private func running() -> AgentHarness {
         #expect(harness.hasSavedClusterID)
     }
 
-    @Test func aRestoredFileDoesNotRestartASingletonAtOnce() {
+    @Test func aRestoredFileRestartsNoSingletonWhileTheStoreIsUnreachable() {
         var harness = running()
         harness.send(.store(.clusterChanged))
         harness.assign(unit, "[Service]\n[X-Lifecycle]\nOverlap=no")
-        harness.wait(19)
+        harness.wait(60)
+        harness.reply(.claimMachineID, .granted(lease: 1, ttl: 10))
+        harness.wait(14)
         #expect(harness.takeJobs() == [])
         harness.wait(1)
         #expect(harness.takeJobs() == ["restart \(unit)"])

@@ -39,6 +39,8 @@ package enum Limits {
 
     /// After a restore, the leases in the backup expire, a leader is elected and all machines report.
     package static let restoreDelay = Instant.Span.seconds(20)
+    /// For this much of that time, the store must be reachable without a break.
+    static let restoreContact = Instant.Span.seconds(15)
 
     static let fenceTTL: Int64 = 15
     static let fenceInterval = Instant.Span.seconds(3)

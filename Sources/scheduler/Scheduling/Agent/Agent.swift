@@ -34,10 +34,11 @@ package struct Agent: Core {
     /// The units that must not start from their saved assignments.
     var awaitingStore: Set<String> = []
     var nextPlan = Instant.never
-    var restoreDelayEnd = Instant.never
+    /// When this process learned of a restore, until the delay after that is over.
+    var restoredAt: Instant?
     var effects: [Effect] = []
     private(set) var record: MachineRecord
-    private var registration: Registration
+    private(set) var registration: Registration
     private var storeDeadline = Instant.never
 
     package init(machine: String, record: MachineRecord, workerRequests: [UInt8]? = nil) {

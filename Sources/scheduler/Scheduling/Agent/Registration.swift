@@ -18,6 +18,8 @@ struct Registration {
     /// Whether another machine may have this one's name or ID.
     private(set) var hasConflict = false
     private(set) var due = Instant.never
+    /// Since when the lease has been renewed without a break; nil while it is lost.
+    private(set) var connectedSince: Instant? = .zero
     private let name: String
     private let record: MachineRecord
     /// Whether it may read only its own record.
@@ -75,6 +77,7 @@ struct Registration {
             wait(for: "another machine", at: now, &effects)
         case .granted, .failed(.leaseExists, _):
             effects.append(.store(.renew(lease: lease, ttl: Limits.machineIDTTL, since: requested)))
+            connectedSince = now
             admit(&effects)
         default: retry(reply, at: now, &effects)
         }
@@ -84,6 +87,7 @@ struct Registration {
     mutating func leaseLost(at now: Instant, _ effects: inout Effects) {
         guard isAdmitted, !record.id.isEmpty else { return }
         effects.append(.store(.stopRenewing))
+        connectedSince = nil
         due = now + Limits.registrationPause
     }
 
