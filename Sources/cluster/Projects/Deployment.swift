@@ -38,7 +38,7 @@ struct Deployment {
 
     mutating func advance() {
         observe()
-        let (services, wasDeploying) = (record.services, record.phase == .deploying)
+        let earlier = record
         switch record.phase {
         case .deploying: deploy()
         case .rollingBack: rollBack()
@@ -46,15 +46,18 @@ struct Deployment {
         case .deployed, .rolledBack, .unrecognized: break
         }
         // The step that begins a rollback is repeated until it is stored, so it gets no condition.
-        guard !wasDeploying || record.phase != .rollingBack else { return }
-        for service in services { removeStrays(of: service) }
+        guard earlier.phase != .deploying || record.phase != .rollingBack else { return }
+        let written: ServiceStep = earlier.phase == .rollingBack ? .restored : .applied
+        for service in earlier.services
+        where service.change == .keep || service.step == written || record.phase == .deployed {
+            removeStrays(of: service)
+        }
     }
 
     /// After a restore, instances beyond the count may run without an assignment. The scheduler
     /// leaves those alone, so the deployment would wait for them in vain.
     private mutating func removeStrays(of service: ProjectService) {
-        let isToBeWritten = [.add, .update].contains(service.change) && service.step == .notApplied
-        guard service.change != .ignore, !isToBeWritten, let name = keys.unit(of: service) else {
+        guard service.change != .ignore, let name = keys.unit(of: service) else {
             return
         }
         for (key, value) in view.removals(ofUnassigned: name, except: view.shouldRun)
