@@ -18,6 +18,8 @@ final class OutcomeChecks {
     private var rollouts: [RolloutKind: Moment] = [:]
     private var addresses: [String: String] = [:]
     private var networkRevision: Int64 = 0
+    /// The reasons with which rollouts have halted, and which the operator has accepted.
+    private var halts: [RolloutKind: Set<String>] = [:]
 
     private var world: World { trial.world }
     private var project: ProjectRecord? { trial.view.projects[DrawnProject.name] }
@@ -76,6 +78,7 @@ final class OutcomeChecks {
     private func follow(_ kind: RolloutKind) {
         guard let rollout = trial.view[kind] else { return }
         // An operator who resumes a halted rollout accepts the problems that there are.
+        if rollout.phase == .halted { halts[kind, default: []].insert(rollout.halt) }
         if !rollout.hasEnded, rollouts[kind] == nil || rollout.phase == .halted {
             rollouts[kind] = world.now
         }
@@ -84,11 +87,17 @@ final class OutcomeChecks {
         if !rollout.rollingBack { checkSuccess(of: "the rollout of the \(kind)", since: start) }
     }
 
-    /// A restore makes the cluster forget which machines a rollout has changed.
+    /// A restore makes the cluster forget which machines a rollout has changed. A service that the
+    /// other change has broken judges nothing once the operator has accepted that.
     private func checkJudged(_ breakage: SimulatedUpdates.Breakage) {
         guard rollouts[breakage.change] == nil, world.store.cluster == 0,
             trial.hosts.allSatisfy({ $0.has(breakage.change) })
         else { return }
+        let unit = "unit '\(DrawnProject.name):\(breakage.victim)"
+        let isAccepted =
+            trial.updates.breakages.count { $0.victim == breakage.victim } > 1
+            && halts[breakage.change]?.contains { $0.contains(unit) } == true
+        guard !isAccepted else { return }
         world.fail("all machines keep the \(breakage.change) that breaks '\(breakage.victim)'")
     }
 

@@ -59,7 +59,12 @@ final class StartChecks {
     func noteAbsences() {
         guard trial.view.machines.count < trial.hosts.count else { return }
         for host in trial.hosts where trial.view.machines[host.node.name] == nil {
-            for unit in host.node.notes.keys.sorted() where !isStranded(unit, on: host) {
+            // An assignment may still be on its way to the machine.
+            let assigned = trial.view.locations.filter {
+                $0.value.contains { $0.machine == host.node.name }
+            }
+            for unit in Set(host.node.notes.keys).union(assigned.keys).sorted()
+            where !isStranded(unit, on: host) {
                 stranded.append(Stranded(host: host, unit: unit, lastOutOfTouch: world.now))
             }
         }
