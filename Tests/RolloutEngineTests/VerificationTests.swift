@@ -144,6 +144,30 @@ import Wire
         #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
     }
 
+    @Test mutating func aUnitThatHasJustBeenRepairedIsNotTakenForBroken() throws {
+        cluster.run("db.service", on: ["m1"])
+        var report = cluster.view.locations["db.service"]?.first?.report
+        report?.since = cluster.time * 1_000_000_000
+        cluster.view.apply(.report(of: "db.service", on: "m1", report))
+        cluster.view.problemRecords["unit/db.service"] = ProblemRecord(kind: "crash-loop")
+        try cluster.start()
+        #expect(cluster.advance().hasSuffix("it has only just started on 'm1'"))
+        cluster.advance(60)
+        #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
+    }
+
+    @Test mutating func whatADeploymentHasBrokenIsJudgedAfterItsRollback() throws {
+        cluster.run("shop:db.service", on: ["m1"])
+        cluster.view.apply(
+            .report(of: "shop:db.service", on: "m1", UnitReport(active: "failed", hopeless: true)))
+        cluster.view.projects["shop"] = ProjectRecord(phase: .deploying)
+        try cluster.start()
+        cluster.advance()
+        #expect(cluster.advance(400).hasSuffix("waiting for the deployment of 'shop'"))
+        cluster.set("shop:db.service", on: "m1")
+        #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
+    }
+
     @Test mutating func whatIsOnlyStartingWhenTheRolloutBeginsIsJudged() throws {
         cluster.run("db.service", on: ["m1"])
         cluster.view.apply(.report(of: "db.service", on: "m1", UnitReport(active: "activating")))

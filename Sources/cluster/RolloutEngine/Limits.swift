@@ -18,6 +18,8 @@ package enum RolloutLimits {
     static let stragglers: UInt64 = 120
     /// After this time a rollout begins although units are still starting.
     static let steady: UInt64 = 300
+    /// The same for units that fail in a deployment, which takes its deadline and its rollback.
+    static let deployment: UInt64 = 900
     /// The most soak times for which the end of a rollout waits for an application that has restarted.
     static let lastSoaks: UInt64 = 3
     /// For the scheduler to begin a trial.

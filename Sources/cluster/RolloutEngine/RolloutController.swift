@@ -31,7 +31,7 @@ package struct RolloutController {
     /// In seconds since 1970.
     let time: UInt64
     var rollout: ReleaseRollout
-    private var cachedFindings: Findings?
+    var cachedFindings: Findings?
 
     /// The rollout's next state; nil if it stays as it is. If no release is being rolled out, it may
     /// be the start of an automatic rollout. `time` is in seconds since 1970.
@@ -147,32 +147,6 @@ package struct RolloutController {
             rollout.machines[index].stage = rollout.machines[index].changed ? .done : .pending
         }
         return true
-    }
-
-    /// A unit that is only starting would count as broken before the rollout, and not be judged.
-    private mutating func areApplicationsSteady() -> Bool {
-        let (end, findings) = (
-            max(rollout.stepSince, rollout.since) + RolloutLimits.steady, findings
-        )
-        // A problem may be from before an outage, until the machines have renewed their reports.
-        let isStale = inputs.watchedSince.map { time < $0 + RolloutLimits.freshReports } == true
-        let starting = (findings.transitions + (isStale ? findings.baseline : [])).first {
-            $0.isOfApplication && !findings.isOnChanged($0)
-        }
-        guard time < end, let starting else { return true }
-        if rollout.phase == .running { report(waitingFor: findings.describe(starting), until: end) }
-        return false
-    }
-
-    /// Problems on changed machines are never accepted.
-    private mutating func takeBaseline() {
-        let findings = findings
-        let isChanged = { (name: String) in findings.changed.contains(name) }
-        rollout.knownProblems +=
-            findings.baseline.filter { !findings.isOnChanged($0) }.map(\.id)
-        rollout.knownProblems += cluster.banList.filter { !isChanged($0.machine) }.map(\.id)
-        rollout.knownProblems = rollout.knownProblems.withoutRepeats
-        (rollout.hasBaseline, cachedFindings) = (true, nil)
     }
 
     /// Drops the machines that were removed from the cluster, and takes in those that have joined.

@@ -1,7 +1,7 @@
 /// The decisions of rollouts, for releases and cloud-configs alike.
 ///
 /// - `RolloutController` moves a rollout's record on. The leading scheduler runs it. Its parts are in
-///   `Waves`, `ReleaseSteps`, `ConfigSteps` and `Verification`.
+///   `Baseline`, `Waves`, `ReleaseSteps`, `ConfigSteps` and `Verification`.
 /// - `AutomaticRollouts` starts the rollout of a release that machines have from their sources.
 /// - `WaveOrder` says who comes next, and `WavePlanner` who may go down together.
 /// - `Findings` are the problems of the health rule that a rollout must answer for.

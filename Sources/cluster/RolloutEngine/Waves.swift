@@ -100,11 +100,12 @@ extension RolloutController {
         return isFirst || !other.waveMachines.isEmpty ? other : nil
     }
 
-    /// A rollback that waits for a machine to return leaves its turn to the cloud-config.
+    /// A rollback that waits for machines that are offline or on hold gives up its turn.
     private func undoesRelease(_ release: ReleaseRollout, before config: ReleaseRollout) -> Bool {
         release.rollingBack && !config.rollingBack
             && release.machines.contains {
                 release.hasChanged($0, in: cluster) && cluster.machines[$0.name] != nil
+                    && cluster.updateRecords[$0.name]?.hold.isEmpty == true
             }
     }
 
