@@ -178,7 +178,7 @@ struct LeaderView {
 
     /// The units for which others are being preempted on the machine.
     func claimants(of machine: String) -> [UnitName] {
-        pendingReasons.filter { $0.value.reason.hasSuffix("for it on '\(machine)'") }.keys.sorted()
+        pendingReasons.filter { $0.value.reason.contains("for it on '\(machine)'") }.keys.sorted()
             .map { try! UnitName($0) }
     }
 
