@@ -35,7 +35,7 @@ extension RolloutController {
     private func deployingProject(with problem: Problem) -> String? {
         guard let unit = problem.unit else { return nil }
         let project = String(unit.prefix { $0 != ":" })
-        return cluster.projects[project]?.isActive == true ? project : nil
+        return [.deploying, .rollingBack].contains(cluster.projects[project]?.phase) ? project : nil
     }
 
     /// A crash loop stays listed for a moment after its repair.
