@@ -59,7 +59,7 @@ extension LeaderView {
             // removed. This unit must fit at its turn, and also once those have gone.
             var atItsTurn = before
             for decision in earlier { atItsTurn.apply(decision) }
-            let fits = [atItsTurn, withRemovalsConfirmed(on: machine)].allSatisfy {
+            let fits = [atItsTurn, withRemovalsConfirmed(on: machine, world)].allSatisfy {
                 $0.obstacle(name, unitSpec, on: machine, world) == nil
             }
             if !fits { world.fail("'\(unit)' is assigned to \(machine), but \(obstacle)") }

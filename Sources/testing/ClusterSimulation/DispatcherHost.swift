@@ -106,6 +106,13 @@ final class DispatcherHost {
         let isFinished = driver.core.controllerDue.since(time.now) >= .seconds(1)
         // These checks do not know that a move may hold a unit.
         guard world.scenario.hasUsers else { return }
+        // A deposed leader sees its successor's writes, and the store refuses its own.
+        if let term = driver.core.leadership,
+            world.store.get(term.key).first?.createRevision != term.number
+        {
+            for decision in decisions { view.apply(decision) }
+            return
+        }
         view.check(decisions, world, at: time, isFinished: isFinished)
     }
 }

@@ -296,10 +296,20 @@ struct LeaderView {
     }
 
     /// The view once the machine has confirmed all of its removals.
-    func withRemovalsConfirmed(on machine: String) -> LeaderView {
+    func withRemovalsConfirmed(on machine: String, _ world: World) -> LeaderView {
         var view = self
         for unit in residents[machine] ?? [] where assignment(unit, on: machine)?.target == .gone {
             view.set(unit, on: machine, nil)
+        }
+        // A unit that starts on another machine is removed here as soon as it runs there.
+        for (name, spec) in neighbours(on: machine, world)
+        where !spec.isGlobal
+            && places(name.description).contains(where: {
+                $0 != machine && isRegistered($0) && !isUp(name.description, on: $0)
+            }) && isUp(name.description, on: machine)
+        {
+            view.set(name.description, on: machine, Assignment(target: .gone))
+            view.set(name.description, on: machine, nil)
         }
         return view
     }
