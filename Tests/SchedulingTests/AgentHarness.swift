@@ -22,6 +22,7 @@ struct AgentHarness {
     private(set) var published: [[UInt8]: [UInt8]] = [:]
     private(set) var isPublishing = false
     private(set) var hasSavedClusterID = false
+    private(set) var republished: [[UInt8]] = []
     private(set) var admission = Admission.admitted
     private(set) var log: [String] = []
     private(set) var connections = 0
@@ -154,6 +155,7 @@ struct AgentHarness {
         case .store(.cancel(let call)): calls[call] = nil
         case .store(.watch): watches += 1
         case .publish(let key, let value): published[key] = value
+        case .republish(let key): republished.append(key)
         case .startPublishing: isPublishing = true
         case .readClusterID: break
         case .saveClusterID: hasSavedClusterID = true

@@ -110,6 +110,17 @@ private func running() -> AgentHarness {
         #expect(harness.takeJobs() == ["restart \(unit)"])
     }
 
+    @Test func recordsAreWrittenAgainWhenThePreviousLeaseHasExpired() {
+        var harness = AgentHarness(registers: false)
+        let own = KeyValue(key: SystemKeys.machines + "m1".utf8, value: AgentHarness.record.encoded)
+        harness.reply(.readMachines, .pairs([own]))
+        harness.send(.store(.update(prefix: AgentHarness.prefix, .snapshot([]))))
+        harness.assign(unit)
+        harness.run(unit)
+        harness.wait(60)
+        #expect(harness.republished == [own.key, SystemKeys.report(of: unit, by: "m1")])
+    }
+
     @Test func aLateReplyDoesNotConfirmTheRemovalOfTheNextCopy() {
         var harness = running()
         harness.assign(unit, "", .gone)

@@ -15,6 +15,8 @@ package enum Limits {
 
     /// The lease on a machine ID lives as long as the machine's record.
     static let machineIDTTL: Int64 = 10
+    /// After a restart, the lease of the previous process has expired by this time.
+    static let republication = Instant.Span.seconds(15)
     /// The record and the lease of a machine's previous boot expire within these attempts.
     static let registrationAttempts = 8
     static let registrationPause = Instant.Span.seconds(2)

@@ -54,6 +54,7 @@ final class AgentHost {
         case .publish(let key, let value):
             if node.host == nil { world.checker.willPublish(world, node, key, value) }
             records.set(key, value)
+        case .republish(let key): records.write(key)
         case .startPublishing: records.begin()
         case .readClusterID:
             driver.send(.savedCluster(isSame: node.savedCluster.map { $0 == process.cluster }))

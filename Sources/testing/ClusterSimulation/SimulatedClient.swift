@@ -175,6 +175,10 @@ final class SimulatedOwnRecords {
     func set(_ key: [UInt8], _ value: [UInt8]?) {
         guard wanted[key] != value else { return }
         wanted[key] = value
+        write(key)
+    }
+
+    func write(_ key: [UInt8]) {
         if !dirtyKeys.contains(key) { dirtyKeys.append(key) }
         push()
     }

@@ -40,6 +40,7 @@ package struct Agent: Core {
     private(set) var record: MachineRecord
     private(set) var registration: Registration
     private var storeDeadline = Instant.never
+    private var republication = Instant.never
 
     package init(machine: String, record: MachineRecord, workerRequests: [UInt8]? = nil) {
         self.machine = machine
@@ -55,7 +56,7 @@ package struct Agent: Core {
     package var due: Instant {
         min(
             canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
-            assignments.nextRetry, restoreDelayEnd, reports.due)
+            assignments.nextRetry, restoreDelayEnd, reports.due, republication)
     }
 
     private var canPlan: Bool {
@@ -114,6 +115,7 @@ package struct Agent: Core {
         if storeDeadline <= now { runWithoutStore() }
         if assignments.nextRetry <= now { retryRemovals(at: now) }
         if restoreDelayEnd <= now { endRestoreDelay() }
+        if republication <= now { republish() }
         if canPlan, nextPlan <= now { plan(at: time) }
         if fence.due <= now { fence.tick(at: now, &effects) }
         reports.setPulls(jobs.pulls, at: now)
@@ -149,14 +151,24 @@ package struct Agent: Core {
         planSoon()
     }
 
-    private mutating func register(_ step: (inout Registration, inout [Effect]) -> Void) {
+    private mutating func register(
+        at now: Instant, _ step: (inout Registration, inout [Effect]) -> Void
+    ) {
         let wasAdmitted = registration.isAdmitted
         step(&registration, &effects)
         guard registration.isAdmitted, !wasAdmitted else { return }
+        if registration.isRestart { republication = now + Limits.republication }
         effects += [
             .publish(registration.key, record.encoded), .startPublishing, .readClusterID,
             .store(.watch(SystemKeys.assignments(of: machine))),
         ]
+    }
+
+    /// A late write of the previous process may have moved a key to its lease, which has now expired.
+    private mutating func republish() {
+        republication = .never
+        let keys = reports.publishedUnits.map { SystemKeys.report(of: $0, by: machine) }
+        effects += ([registration.key] + keys).map(Effect.republish)
     }
 
     // MARK: Events
@@ -176,8 +188,8 @@ package struct Agent: Core {
 
     private mutating func handle(_ reply: StoreReply, to call: Call, at now: Instant) {
         switch call {
-        case .readMachines: register { $0.handleRecords(reply, at: now, &$1) }
-        case .claimMachineID: register { $0.handleLease(reply, at: now, &$1) }
+        case .readMachines: register(at: now) { $0.handleRecords(reply, at: now, &$1) }
+        case .claimMachineID: register(at: now) { $0.handleLease(reply, at: now, &$1) }
         case .renewFenceLease, .grantFenceLease: fence.handleLease(reply, at: now, &effects)
         case .lock(let unit): fence.handleLock(unit, reply, at: now, &effects)
         case .unlock(let unit): handleUnlock(unit)

@@ -26,6 +26,8 @@ extension Agent {
         case publish([UInt8], [UInt8]?)
         /// Nothing is published before this.
         case startPublishing
+        /// Writes a published key again.
+        case republish([UInt8])
         /// Answered by `savedCluster`.
         case readClusterID
         /// Saves the cluster's ID beside the assignments.

@@ -17,6 +17,8 @@ struct Registration {
     private(set) var isAdmitted = false
     /// Whether another machine may have this one's name or ID.
     private(set) var hasConflict = false
+    /// Whether the store still had the records of this machine's previous process.
+    private(set) var isRestart = false
     private(set) var due = Instant.never
     /// Since when the lease has been renewed without a break; nil while it is lost.
     private(set) var connectedSince: Instant? = .zero
@@ -64,6 +66,7 @@ struct Registration {
         // The boot ID alone is not enough: containers on one kernel may share it.
         if sameID.contains(where: { $1.boot == record.boot && $1.address == record.address }) {
             // Only the scheduler has restarted, and the lease is this machine's.
+            isRestart = true
             admit(&effects)
         } else if let (holder, other) = sameID.first {
             return wait(for: "machine '\(holder)' at \(other.address)", at: now, &effects)

@@ -24,6 +24,8 @@ struct UnitReports {
 
     var due: Instant { reviews.values.min() ?? .never }
 
+    var publishedUnits: [String] { entries.filter { $1.published != nil }.keys.sorted() }
+
     /// A new unit file, a restart on request and a stop each begin a new history.
     mutating func assign(_ unit: String, _ assignment: Assignment, isJob: Bool) {
         var entry = entries[unit] ?? Entry()

@@ -113,6 +113,7 @@ final class AgentShell {
         switch effect {
         case .store(let effect): store.perform(effect)
         case .publish(let key, let value): records.set(key, value)
+        case .republish(let key): records.missed(key)
         case .startPublishing:
             records.resume()
             volumes.start()
