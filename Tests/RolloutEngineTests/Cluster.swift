@@ -60,9 +60,11 @@ struct Cluster {
         }
     }
 
-    mutating func set(_ unit: String, on machine: String, crashes: Bool = false) {
+    mutating func set(_ unit: String, on machine: String, crashes: Bool = false, isUp: Bool = true)
+    {
         let desired = view.desiredState(of: unit)!
         var report = UnitReport(active: "active", sub: "running", hash: desired.hash, since: 1)
+        if !isUp { (report.active, report.sub) = ("activating", "auto-restart") }
         if crashes {
             (report.crashLoopSince, report.automaticRestarts, report.lastExit) = (1, 3, "status 1")
         }

@@ -66,7 +66,10 @@ import Wire
         cluster.run("web@.service", on: ["m1"])
         cluster.set(trial.unit, on: "m1", crashes: true)
         try cluster.start()
-        _ = cluster.beginWave()
+        // It may have been repaired, until it exits again.
+        #expect(cluster.beginWave() == [])
+        cluster.set(trial.unit, on: "m1", crashes: true, isUp: false)
+        #expect(cluster.beginWave() == ["w"])
         cluster.set(trial.unit, on: "m1")
         cluster.reboot()
         #expect(cluster.rollout.trials == [trial])
@@ -197,7 +200,7 @@ import Wire
 
     @Test mutating func whatWasBrokenBeforeCountsForNothing() throws {
         cluster.run("old.service", on: ["m3"])
-        cluster.set("old.service", on: "m3", crashes: true)
+        cluster.set("old.service", on: "m3", crashes: true, isUp: false)
         try rebootCanary()
         cluster.remove("old.service", from: "m3")
         cluster.set("old.service", on: "w", crashes: true)
