@@ -56,5 +56,4 @@ extension RolloutController {
         rollout.knownProblems = rollout.knownProblems.withoutRepeats
         (rollout.hasBaseline, cachedFindings) = (true, nil)
     }
-
 }
