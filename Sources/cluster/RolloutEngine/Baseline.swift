@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import Problems
+internal import UnitFiles
 internal import Wire
 
 /// Decides which problems were there before the rollout, and so do not judge it.
@@ -33,8 +34,9 @@ extension RolloutController {
 
     /// What a deployment has broken works again after its rollback.
     private func deployingProject(with problem: Problem) -> String? {
-        guard let unit = problem.unit else { return nil }
-        let project = String(unit.prefix { $0 != ":" })
+        guard let unit = problem.unit,
+            let project = UnitName(exactly: unit)?.namespace.map(String.init)
+        else { return nil }
         return [.deploying, .rollingBack].contains(cluster.projects[project]?.phase) ? project : nil
     }
 
