@@ -19,6 +19,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -252,6 +253,13 @@ void martlet_pass_cache(int descriptor, bool passes) {
 }
 
 int martlet_sync_file_system(int descriptor) { return syncfs(descriptor) == 0 ? 0 : -errno; }
+
+int64_t martlet_birth_time(const char *path) {
+    struct statx facts;
+    if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BTIME, &facts) != 0) return -errno;
+    if (!(facts.stx_mask & STATX_BTIME)) return 0;
+    return facts.stx_btime.tv_sec * 1000000000 + facts.stx_btime.tv_nsec;
+}
 
 int64_t martlet_file_system_type(int descriptor) {
     struct statfs facts;

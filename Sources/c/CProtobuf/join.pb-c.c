@@ -502,9 +502,42 @@ void   martlet__join__join_new_ca_response__free_unpacked
   assert(message->base.descriptor == &martlet__join__join_new_ca_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-#define martlet__join__join_status_request__field_descriptors NULL
-#define martlet__join__join_status_request__field_indices_by_name NULL
-#define martlet__join__join_status_request__number_ranges NULL
+static const ProtobufCFieldDescriptor martlet__join__join_status_request__field_descriptors[2] =
+{
+  {
+    "user",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusRequest, user),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "public_key",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusRequest, public_key),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__join__join_status_request__field_indices_by_name[] = {
+  1,   /* field[1] = public_key */
+  0,   /* field[0] = user */
+};
+static const ProtobufCIntRange martlet__join__join_status_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
 const ProtobufCMessageDescriptor martlet__join__join_status_request__descriptor =
 {
   PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
@@ -513,14 +546,14 @@ const ProtobufCMessageDescriptor martlet__join__join_status_request__descriptor 
   "Martlet__Join__JoinStatusRequest",
   "martlet.join",
   sizeof(Martlet__Join__JoinStatusRequest),
-  0,
+  2,
   martlet__join__join_status_request__field_descriptors,
   martlet__join__join_status_request__field_indices_by_name,
-  0,  martlet__join__join_status_request__number_ranges,
+  1,  martlet__join__join_status_request__number_ranges,
   (ProtobufCMessageInit) martlet__join__join_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__join__join_status_response__field_descriptors[10] =
 {
   {
     "machine",
@@ -606,10 +639,49 @@ static const ProtobufCFieldDescriptor martlet__join__join_status_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "is_removed",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, is_removed),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster_id",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, cluster_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "founding_id",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinStatusResponse, founding_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_status_response__field_indices_by_name[] = {
   6,   /* field[6] = authorities */
   2,   /* field[2] = ca */
+  8,   /* field[8] = cluster_id */
+  9,   /* field[9] = founding_id */
+  7,   /* field[7] = is_removed */
   1,   /* field[1] = joined */
   3,   /* field[3] = knows_cluster */
   0,   /* field[0] = machine */
@@ -619,7 +691,7 @@ static const unsigned martlet__join__join_status_response__field_indices_by_name
 static const ProtobufCIntRange martlet__join__join_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor =
 {
@@ -629,7 +701,7 @@ const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor
   "Martlet__Join__JoinStatusResponse",
   "martlet.join",
   sizeof(Martlet__Join__JoinStatusResponse),
-  7,
+  10,
   martlet__join__join_status_response__field_descriptors,
   martlet__join__join_status_response__field_indices_by_name,
   1,  martlet__join__join_status_response__number_ranges,

@@ -232,6 +232,96 @@ void   martlet__project__project_unit__free_unpacked
   assert(message->base.descriptor == &martlet__project__project_unit__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__project__mount_entry__init
+                     (Martlet__Project__MountEntry         *message)
+{
+  static const Martlet__Project__MountEntry init_value = MARTLET__PROJECT__MOUNT_ENTRY__INIT;
+  *message = init_value;
+}
+size_t martlet__project__mount_entry__get_packed_size
+                     (const Martlet__Project__MountEntry *message)
+{
+  assert(message->base.descriptor == &martlet__project__mount_entry__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__mount_entry__pack
+                     (const Martlet__Project__MountEntry *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__mount_entry__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__mount_entry__pack_to_buffer
+                     (const Martlet__Project__MountEntry *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__mount_entry__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__MountEntry *
+       martlet__project__mount_entry__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__MountEntry *)
+     protobuf_c_message_unpack (&martlet__project__mount_entry__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__mount_entry__free_unpacked
+                     (Martlet__Project__MountEntry *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__mount_entry__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__project__mount_listing__init
+                     (Martlet__Project__MountListing         *message)
+{
+  static const Martlet__Project__MountListing init_value = MARTLET__PROJECT__MOUNT_LISTING__INIT;
+  *message = init_value;
+}
+size_t martlet__project__mount_listing__get_packed_size
+                     (const Martlet__Project__MountListing *message)
+{
+  assert(message->base.descriptor == &martlet__project__mount_listing__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__mount_listing__pack
+                     (const Martlet__Project__MountListing *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__mount_listing__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__mount_listing__pack_to_buffer
+                     (const Martlet__Project__MountListing *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__mount_listing__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__MountListing *
+       martlet__project__mount_listing__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__MountListing *)
+     protobuf_c_message_unpack (&martlet__project__mount_listing__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__mount_listing__free_unpacked
+                     (Martlet__Project__MountListing *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__mount_listing__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 static const ProtobufCFieldDescriptor martlet__project__service_dependency__field_descriptors[2] =
 {
   {
@@ -771,6 +861,134 @@ const ProtobufCMessageDescriptor martlet__project__project_unit__descriptor =
   martlet__project__project_unit__field_indices_by_name,
   1,  martlet__project__project_unit__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_unit__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__mount_entry__field_descriptors[5] =
+{
+  {
+    "path",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__MountEntry, path),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "content",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__MountEntry, content),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "mode",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__MountEntry, mode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_binary",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__MountEntry, is_binary),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_open",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__MountEntry, is_open),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__mount_entry__field_indices_by_name[] = {
+  1,   /* field[1] = content */
+  3,   /* field[3] = is_binary */
+  4,   /* field[4] = is_open */
+  2,   /* field[2] = mode */
+  0,   /* field[0] = path */
+};
+static const ProtobufCIntRange martlet__project__mount_entry__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__project__mount_entry__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.MountEntry",
+  "MountEntry",
+  "Martlet__Project__MountEntry",
+  "martlet.project",
+  sizeof(Martlet__Project__MountEntry),
+  5,
+  martlet__project__mount_entry__field_descriptors,
+  martlet__project__mount_entry__field_indices_by_name,
+  1,  martlet__project__mount_entry__number_ranges,
+  (ProtobufCMessageInit) martlet__project__mount_entry__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__mount_listing__field_descriptors[1] =
+{
+  {
+    "entries",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Project__MountListing, n_entries),
+    offsetof(Martlet__Project__MountListing, entries),
+    &martlet__project__mount_entry__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__mount_listing__field_indices_by_name[] = {
+  0,   /* field[0] = entries */
+};
+static const ProtobufCIntRange martlet__project__mount_listing__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__project__mount_listing__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.MountListing",
+  "MountListing",
+  "Martlet__Project__MountListing",
+  "martlet.project",
+  sizeof(Martlet__Project__MountListing),
+  1,
+  martlet__project__mount_listing__field_descriptors,
+  martlet__project__mount_listing__field_indices_by_name,
+  1,  martlet__project__mount_listing__number_ranges,
+  (ProtobufCMessageInit) martlet__project__mount_listing__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCEnumValue martlet__project__project_phase__enum_values_by_number[5] =

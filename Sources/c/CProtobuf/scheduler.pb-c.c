@@ -682,6 +682,141 @@ void   martlet__scheduler__volume_inventory__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__volume_inventory__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__volume_grant__init
+                     (Martlet__Scheduler__VolumeGrant         *message)
+{
+  static const Martlet__Scheduler__VolumeGrant init_value = MARTLET__SCHEDULER__VOLUME_GRANT__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_grant__get_packed_size
+                     (const Martlet__Scheduler__VolumeGrant *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_grant__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_grant__pack
+                     (const Martlet__Scheduler__VolumeGrant *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_grant__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_grant__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeGrant *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_grant__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeGrant *
+       martlet__scheduler__volume_grant__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeGrant *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_grant__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_grant__free_unpacked
+                     (Martlet__Scheduler__VolumeGrant *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_grant__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__volume_stamp__init
+                     (Martlet__Scheduler__VolumeStamp         *message)
+{
+  static const Martlet__Scheduler__VolumeStamp init_value = MARTLET__SCHEDULER__VOLUME_STAMP__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_stamp__get_packed_size
+                     (const Martlet__Scheduler__VolumeStamp *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_stamp__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_stamp__pack
+                     (const Martlet__Scheduler__VolumeStamp *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_stamp__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_stamp__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeStamp *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_stamp__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeStamp *
+       martlet__scheduler__volume_stamp__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeStamp *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_stamp__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_stamp__free_unpacked
+                     (Martlet__Scheduler__VolumeStamp *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_stamp__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__volume_ledger__init
+                     (Martlet__Scheduler__VolumeLedger         *message)
+{
+  static const Martlet__Scheduler__VolumeLedger init_value = MARTLET__SCHEDULER__VOLUME_LEDGER__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__volume_ledger__get_packed_size
+                     (const Martlet__Scheduler__VolumeLedger *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_ledger__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__volume_ledger__pack
+                     (const Martlet__Scheduler__VolumeLedger *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_ledger__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__volume_ledger__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeLedger *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__volume_ledger__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__VolumeLedger *
+       martlet__scheduler__volume_ledger__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__VolumeLedger *)
+     protobuf_c_message_unpack (&martlet__scheduler__volume_ledger__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__volume_ledger__free_unpacked
+                     (Martlet__Scheduler__VolumeLedger *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__volume_ledger__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__machine_mark__init
                      (Martlet__Scheduler__MachineMark         *message)
 {
@@ -1557,7 +1692,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[16] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[18] =
 {
   {
     "id",
@@ -1751,6 +1886,30 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "ledger",
+    25,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, ledger),
+    &martlet__scheduler__volume_ledger__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "keeps_mounts",
+    30,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, keeps_mounts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -1762,7 +1921,9 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   0,   /* field[0] = id */
   9,   /* field[9] = inventory */
   13,   /* field[13] = keeps_images */
+  17,   /* field[17] = keeps_mounts */
   3,   /* field[3] = labels */
+  16,   /* field[16] = ledger */
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
   5,   /* field[5] = memory */
@@ -1770,12 +1931,14 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   11,   /* field[11] = runs_rollouts */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[3 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[5 + 1] =
 {
   { 1, 0 },
   { 17, 13 },
   { 20, 14 },
-  { 0, 16 }
+  { 25, 16 },
+  { 30, 17 },
+  { 0, 18 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1785,10 +1948,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  16,
+  18,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  3,  martlet__scheduler__machine_record__number_ranges,
+  5,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -2061,7 +2224,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor 
   (ProtobufCMessageInit) martlet__scheduler__machine_health__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_descriptors[15] =
 {
   {
     "name",
@@ -2171,9 +2334,87 @@ static const ProtobufCFieldDescriptor martlet__scheduler__volume_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "generation",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, generation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "doubt",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, doubt),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "best_machine",
+    15,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, best_machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "chosen",
+    16,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, chosen),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "copy",
+    17,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeRecord, copy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__volume_record__field_indices_by_name[] = {
   6,   /* field[6] = abandoned */
+  12,   /* field[12] = best_machine */
+  13,   /* field[13] = chosen */
+  10,   /* field[10] = cluster */
+  14,   /* field[14] = copy */
+  11,   /* field[11] = doubt */
+  9,   /* field[9] = generation */
   1,   /* field[1] = kind */
   4,   /* field[4] = machine */
   5,   /* field[5] = machine_id */
@@ -2183,10 +2424,11 @@ static const unsigned martlet__scheduler__volume_record__field_indices_by_name[]
   8,   /* field[8] = resumes */
   3,   /* field[3] = unit */
 };
-static const ProtobufCIntRange martlet__scheduler__volume_record__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__scheduler__volume_record__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 12, 9 },
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor =
 {
@@ -2196,14 +2438,14 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor =
   "Martlet__Scheduler__VolumeRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__VolumeRecord),
-  9,
+  15,
   martlet__scheduler__volume_record__field_descriptors,
   martlet__scheduler__volume_record__field_indices_by_name,
-  1,  martlet__scheduler__volume_record__number_ranges,
+  2,  martlet__scheduler__volume_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__volume_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__volume_usage__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_usage__field_descriptors[6] =
 {
   {
     "name",
@@ -2253,9 +2495,35 @@ static const ProtobufCFieldDescriptor martlet__scheduler__volume_usage__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "began_again",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, began_again),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_intact",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeUsage, last_intact),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__volume_usage__field_indices_by_name[] = {
+  4,   /* field[4] = began_again */
   1,   /* field[1] = kind */
+  5,   /* field[5] = last_intact */
   3,   /* field[3] = modified */
   0,   /* field[0] = name */
   2,   /* field[2] = size */
@@ -2263,7 +2531,7 @@ static const unsigned martlet__scheduler__volume_usage__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__scheduler__volume_usage__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor =
 {
@@ -2273,7 +2541,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor =
   "Martlet__Scheduler__VolumeUsage",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__VolumeUsage),
-  4,
+  6,
   martlet__scheduler__volume_usage__field_descriptors,
   martlet__scheduler__volume_usage__field_indices_by_name,
   1,  martlet__scheduler__volume_usage__number_ranges,
@@ -2329,6 +2597,341 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descripto
   martlet__scheduler__volume_inventory__field_indices_by_name,
   1,  martlet__scheduler__volume_inventory__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__volume_inventory__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_grant__field_descriptors[6] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeGrant, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeGrant, kind),
+    &martlet__scheduler__volume_kind__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "generation",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeGrant, generation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeGrant, cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "followers",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduler__VolumeGrant, n_followers),
+    offsetof(Martlet__Scheduler__VolumeGrant, followers),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "copy",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeGrant, copy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_grant__field_indices_by_name[] = {
+  3,   /* field[3] = cluster */
+  5,   /* field[5] = copy */
+  4,   /* field[4] = followers */
+  2,   /* field[2] = generation */
+  1,   /* field[1] = kind */
+  0,   /* field[0] = name */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_grant__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_grant__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeGrant",
+  "VolumeGrant",
+  "Martlet__Scheduler__VolumeGrant",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeGrant),
+  6,
+  martlet__scheduler__volume_grant__field_descriptors,
+  martlet__scheduler__volume_grant__field_indices_by_name,
+  1,  martlet__scheduler__volume_grant__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_grant__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_stamp__field_descriptors[12] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, kind),
+    &martlet__scheduler__volume_kind__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "tenure",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, tenure),
+    &martlet__scheduler__volume_tenure__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "generation",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, generation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "followers",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduler__VolumeStamp, n_followers),
+    offsetof(Martlet__Scheduler__VolumeStamp, followers),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "units",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduler__VolumeStamp, n_units),
+    offsetof(Martlet__Scheduler__VolumeStamp, units),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "successor",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, successor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "copy",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, copy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "was_found",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, was_found),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "exists",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, exists),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "awaits_leader",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeStamp, awaits_leader),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_stamp__field_indices_by_name[] = {
+  11,   /* field[11] = awaits_leader */
+  5,   /* field[5] = cluster */
+  8,   /* field[8] = copy */
+  10,   /* field[10] = exists */
+  4,   /* field[4] = followers */
+  3,   /* field[3] = generation */
+  1,   /* field[1] = kind */
+  0,   /* field[0] = name */
+  7,   /* field[7] = successor */
+  2,   /* field[2] = tenure */
+  6,   /* field[6] = units */
+  9,   /* field[9] = was_found */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_stamp__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 12 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_stamp__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeStamp",
+  "VolumeStamp",
+  "Martlet__Scheduler__VolumeStamp",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeStamp),
+  12,
+  martlet__scheduler__volume_stamp__field_descriptors,
+  martlet__scheduler__volume_stamp__field_indices_by_name,
+  1,  martlet__scheduler__volume_stamp__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_stamp__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_ledger__field_descriptors[2] =
+{
+  {
+    "stamps",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__VolumeLedger, n_stamps),
+    offsetof(Martlet__Scheduler__VolumeLedger, stamps),
+    &martlet__scheduler__volume_stamp__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeLedger, cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__volume_ledger__field_indices_by_name[] = {
+  1,   /* field[1] = cluster */
+  0,   /* field[0] = stamps */
+};
+static const ProtobufCIntRange martlet__scheduler__volume_ledger__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeLedger",
+  "VolumeLedger",
+  "Martlet__Scheduler__VolumeLedger",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__VolumeLedger),
+  2,
+  martlet__scheduler__volume_ledger__field_descriptors,
+  martlet__scheduler__volume_ledger__field_indices_by_name,
+  1,  martlet__scheduler__volume_ledger__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__volume_ledger__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__machine_mark__field_descriptors[5] =
@@ -2421,7 +3024,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_mark__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[8] =
 {
   {
     "text",
@@ -2507,6 +3110,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "volumes",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__Assignment, n_volumes),
+    offsetof(Martlet__Scheduler__Assignment, volumes),
+    &martlet__scheduler__volume_grant__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = {
   5,   /* field[5] = ended */
@@ -2516,11 +3131,13 @@ static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = 
   3,   /* field[3] = started */
   1,   /* field[1] = target */
   0,   /* field[0] = text */
+  7,   /* field[7] = volumes */
 };
-static const ProtobufCIntRange martlet__scheduler__assignment__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__scheduler__assignment__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 10, 7 },
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
 {
@@ -2530,10 +3147,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   "Martlet__Scheduler__Assignment",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Assignment),
-  7,
+  8,
   martlet__scheduler__assignment__field_descriptors,
   martlet__scheduler__assignment__field_indices_by_name,
-  1,  martlet__scheduler__assignment__number_ranges,
+  2,  martlet__scheduler__assignment__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -2902,6 +3519,38 @@ const ProtobufCEnumDescriptor martlet__scheduler__volume_kind__descriptor =
   martlet__scheduler__volume_kind__enum_values_by_name,
   1,
   martlet__scheduler__volume_kind__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__scheduler__volume_tenure__enum_values_by_number[4] =
+{
+  { "UNSTAMPED", "MARTLET__SCHEDULER__VOLUME_TENURE__UNSTAMPED", 0 },
+  { "OWNED", "MARTLET__SCHEDULER__VOLUME_TENURE__OWNED", 1 },
+  { "ARRIVED", "MARTLET__SCHEDULER__VOLUME_TENURE__ARRIVED", 2 },
+  { "DEPARTED", "MARTLET__SCHEDULER__VOLUME_TENURE__DEPARTED", 3 },
+};
+static const ProtobufCIntRange martlet__scheduler__volume_tenure__value_ranges[] = {
+{0, 0},{0, 4}
+};
+static const ProtobufCEnumValueIndex martlet__scheduler__volume_tenure__enum_values_by_name[4] =
+{
+  { "ARRIVED", 2 },
+  { "DEPARTED", 3 },
+  { "OWNED", 1 },
+  { "UNSTAMPED", 0 },
+};
+const ProtobufCEnumDescriptor martlet__scheduler__volume_tenure__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.VolumeTenure",
+  "VolumeTenure",
+  "Martlet__Scheduler__VolumeTenure",
+  "martlet.scheduler",
+  4,
+  martlet__scheduler__volume_tenure__enum_values_by_number,
+  4,
+  martlet__scheduler__volume_tenure__enum_values_by_name,
+  1,
+  martlet__scheduler__volume_tenure__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
 static const ProtobufCEnumValue martlet__scheduler__assignment_target__enum_values_by_number[3] =

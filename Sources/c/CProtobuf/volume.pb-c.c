@@ -322,6 +322,186 @@ void   martlet__volume__volume_backup__free_unpacked
   assert(message->base.descriptor == &martlet__volume__volume_backup__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__volume__backup_upkeep__init
+                     (Martlet__Volume__BackupUpkeep         *message)
+{
+  static const Martlet__Volume__BackupUpkeep init_value = MARTLET__VOLUME__BACKUP_UPKEEP__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__backup_upkeep__get_packed_size
+                     (const Martlet__Volume__BackupUpkeep *message)
+{
+  assert(message->base.descriptor == &martlet__volume__backup_upkeep__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__backup_upkeep__pack
+                     (const Martlet__Volume__BackupUpkeep *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__backup_upkeep__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__backup_upkeep__pack_to_buffer
+                     (const Martlet__Volume__BackupUpkeep *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__backup_upkeep__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__BackupUpkeep *
+       martlet__volume__backup_upkeep__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__BackupUpkeep *)
+     protobuf_c_message_unpack (&martlet__volume__backup_upkeep__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__backup_upkeep__free_unpacked
+                     (Martlet__Volume__BackupUpkeep *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__backup_upkeep__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__volume__volume_loss__init
+                     (Martlet__Volume__VolumeLoss         *message)
+{
+  static const Martlet__Volume__VolumeLoss init_value = MARTLET__VOLUME__VOLUME_LOSS__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__volume_loss__get_packed_size
+                     (const Martlet__Volume__VolumeLoss *message)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_loss__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__volume_loss__pack
+                     (const Martlet__Volume__VolumeLoss *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_loss__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__volume_loss__pack_to_buffer
+                     (const Martlet__Volume__VolumeLoss *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_loss__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__VolumeLoss *
+       martlet__volume__volume_loss__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__VolumeLoss *)
+     protobuf_c_message_unpack (&martlet__volume__volume_loss__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__volume_loss__free_unpacked
+                     (Martlet__Volume__VolumeLoss *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__volume_loss__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__volume__volume_fresh_start__init
+                     (Martlet__Volume__VolumeFreshStart         *message)
+{
+  static const Martlet__Volume__VolumeFreshStart init_value = MARTLET__VOLUME__VOLUME_FRESH_START__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__volume_fresh_start__get_packed_size
+                     (const Martlet__Volume__VolumeFreshStart *message)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_fresh_start__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__volume_fresh_start__pack
+                     (const Martlet__Volume__VolumeFreshStart *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_fresh_start__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__volume_fresh_start__pack_to_buffer
+                     (const Martlet__Volume__VolumeFreshStart *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_fresh_start__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__VolumeFreshStart *
+       martlet__volume__volume_fresh_start__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__VolumeFreshStart *)
+     protobuf_c_message_unpack (&martlet__volume__volume_fresh_start__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__volume_fresh_start__free_unpacked
+                     (Martlet__Volume__VolumeFreshStart *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__volume_fresh_start__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__volume__volume_census__init
+                     (Martlet__Volume__VolumeCensus         *message)
+{
+  static const Martlet__Volume__VolumeCensus init_value = MARTLET__VOLUME__VOLUME_CENSUS__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__volume_census__get_packed_size
+                     (const Martlet__Volume__VolumeCensus *message)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_census__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__volume_census__pack
+                     (const Martlet__Volume__VolumeCensus *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_census__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__volume_census__pack_to_buffer
+                     (const Martlet__Volume__VolumeCensus *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_census__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__VolumeCensus *
+       martlet__volume__volume_census__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__VolumeCensus *)
+     protobuf_c_message_unpack (&martlet__volume__volume_census__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__volume_census__free_unpacked
+                     (Martlet__Volume__VolumeCensus *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__volume_census__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__volume__volume_image__init
                      (Martlet__Volume__VolumeImage         *message)
 {
@@ -1334,7 +1514,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_copy__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_backup__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_backup__field_descriptors[6] =
 {
   {
     "data",
@@ -1396,6 +1576,18 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_backup__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "upkeep",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeBackup, upkeep),
+    &martlet__volume__backup_upkeep__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_backup__field_indices_by_name[] = {
   4,   /* field[4] = attempted */
@@ -1403,11 +1595,12 @@ static const unsigned martlet__volume__volume_backup__field_indices_by_name[] = 
   2,   /* field[2] = failure */
   3,   /* field[3] = interval_seconds */
   1,   /* field[1] = time */
+  5,   /* field[5] = upkeep */
 };
 static const ProtobufCIntRange martlet__volume__volume_backup__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_backup__descriptor =
 {
@@ -1417,11 +1610,410 @@ const ProtobufCMessageDescriptor martlet__volume__volume_backup__descriptor =
   "Martlet__Volume__VolumeBackup",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeBackup),
-  5,
+  6,
   martlet__volume__volume_backup__field_descriptors,
   martlet__volume__volume_backup__field_indices_by_name,
   1,  martlet__volume__volume_backup__number_ranges,
   (ProtobufCMessageInit) martlet__volume__volume_backup__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__volume__backup_upkeep__field_descriptors[6] =
+{
+  {
+    "checked",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, checked),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "check_failure",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, check_failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "part",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, part),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "parts",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, parts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pruned",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, pruned),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "prune_failure",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__BackupUpkeep, prune_failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__backup_upkeep__field_indices_by_name[] = {
+  1,   /* field[1] = check_failure */
+  0,   /* field[0] = checked */
+  2,   /* field[2] = part */
+  3,   /* field[3] = parts */
+  5,   /* field[5] = prune_failure */
+  4,   /* field[4] = pruned */
+};
+static const ProtobufCIntRange martlet__volume__backup_upkeep__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__volume__backup_upkeep__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.BackupUpkeep",
+  "BackupUpkeep",
+  "Martlet__Volume__BackupUpkeep",
+  "martlet.volume",
+  sizeof(Martlet__Volume__BackupUpkeep),
+  6,
+  martlet__volume__backup_upkeep__field_descriptors,
+  martlet__volume__backup_upkeep__field_indices_by_name,
+  1,  martlet__volume__backup_upkeep__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__backup_upkeep__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__volume__volume_loss__field_descriptors[9] =
+{
+  {
+    "id",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, kind),
+    &martlet__volume__volume_loss_kind__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "data",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, data),
+    &martlet__volume__volume_set__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "machine",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, machine),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "since",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "until",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, until),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "copy",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, copy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "successor",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, successor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "accepted",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeLoss, accepted),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__volume_loss__field_indices_by_name[] = {
+  8,   /* field[8] = accepted */
+  6,   /* field[6] = copy */
+  2,   /* field[2] = data */
+  0,   /* field[0] = id */
+  1,   /* field[1] = kind */
+  3,   /* field[3] = machine */
+  4,   /* field[4] = since */
+  7,   /* field[7] = successor */
+  5,   /* field[5] = until */
+};
+static const ProtobufCIntRange martlet__volume__volume_loss__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 9 }
+};
+const ProtobufCMessageDescriptor martlet__volume__volume_loss__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.VolumeLoss",
+  "VolumeLoss",
+  "Martlet__Volume__VolumeLoss",
+  "martlet.volume",
+  sizeof(Martlet__Volume__VolumeLoss),
+  9,
+  martlet__volume__volume_loss__field_descriptors,
+  martlet__volume__volume_loss__field_indices_by_name,
+  1,  martlet__volume__volume_loss__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__volume_loss__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__volume__volume_fresh_start__field_descriptors[3] =
+{
+  {
+    "volume",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeFreshStart, volume),
+    &martlet__volume__volume_name__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "last_intact",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeFreshStart, last_intact),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "began_again",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeFreshStart, began_again),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__volume_fresh_start__field_indices_by_name[] = {
+  2,   /* field[2] = began_again */
+  1,   /* field[1] = last_intact */
+  0,   /* field[0] = volume */
+};
+static const ProtobufCIntRange martlet__volume__volume_fresh_start__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__volume__volume_fresh_start__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.VolumeFreshStart",
+  "VolumeFreshStart",
+  "Martlet__Volume__VolumeFreshStart",
+  "martlet.volume",
+  sizeof(Martlet__Volume__VolumeFreshStart),
+  3,
+  martlet__volume__volume_fresh_start__field_descriptors,
+  martlet__volume__volume_fresh_start__field_indices_by_name,
+  1,  martlet__volume__volume_fresh_start__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__volume_fresh_start__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__volume__volume_census__field_descriptors[5] =
+{
+  {
+    "time",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeCensus, time),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "newest_birth",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeCensus, newest_birth),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_data",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeCensus, has_data),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "files",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Volume__VolumeCensus, n_files),
+    offsetof(Martlet__Volume__VolumeCensus, files),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "fresh_start",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeCensus, fresh_start),
+    &martlet__volume__volume_fresh_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__volume_census__field_indices_by_name[] = {
+  3,   /* field[3] = files */
+  4,   /* field[4] = fresh_start */
+  2,   /* field[2] = has_data */
+  1,   /* field[1] = newest_birth */
+  0,   /* field[0] = time */
+};
+static const ProtobufCIntRange martlet__volume__volume_census__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__volume__volume_census__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.VolumeCensus",
+  "VolumeCensus",
+  "Martlet__Volume__VolumeCensus",
+  "martlet.volume",
+  sizeof(Martlet__Volume__VolumeCensus),
+  5,
+  martlet__volume__volume_census__field_descriptors,
+  martlet__volume__volume_census__field_indices_by_name,
+  1,  martlet__volume__volume_census__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__volume_census__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__volume__volume_image__field_descriptors[2] =
@@ -1475,7 +2067,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_image__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[19] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[21] =
 {
   {
     "name",
@@ -1705,9 +2297,34 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "owner",
+    20,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, owner),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "adapts_owner",
+    21,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTask, adapts_owner),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
   1,   /* field[1] = action */
+  20,   /* field[20] = adapts_owner */
   7,   /* field[7] = address */
   18,   /* field[18] = aside */
   5,   /* field[5] = base_copy */
@@ -1721,6 +2338,7 @@ static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
   11,   /* field[11] = max_pause_ms */
   16,   /* field[16] = must_exist */
   0,   /* field[0] = name */
+  19,   /* field[19] = owner */
   6,   /* field[6] = peer */
   8,   /* field[8] = peer_task */
   13,   /* field[13] = protects */
@@ -1730,7 +2348,7 @@ static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__volume__volume_task__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 19 }
+  { 0, 21 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
 {
@@ -1740,14 +2358,14 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
   "Martlet__Volume__VolumeTask",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTask),
-  19,
+  21,
   martlet__volume__volume_task__field_descriptors,
   martlet__volume__volume_task__field_indices_by_name,
   1,  martlet__volume__volume_task__number_ranges,
   (ProtobufCMessageInit) martlet__volume__volume_task__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descriptors[3] =
 {
   {
     "tasks",
@@ -1773,15 +2391,28 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "standby_images",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Volume__VolumeTasks, n_standby_images),
+    offsetof(Martlet__Volume__VolumeTasks, standby_images),
+    &martlet__volume__volume_image__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_tasks__field_indices_by_name[] = {
   1,   /* field[1] = cluster */
+  2,   /* field[2] = standby_images */
   0,   /* field[0] = tasks */
 };
 static const ProtobufCIntRange martlet__volume__volume_tasks__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
 {
@@ -1791,14 +2422,14 @@ const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
   "Martlet__Volume__VolumeTasks",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTasks),
-  2,
+  3,
   martlet__volume__volume_tasks__field_descriptors,
   martlet__volume__volume_tasks__field_indices_by_name,
   1,  martlet__volume__volume_tasks__number_ranges,
   (ProtobufCMessageInit) martlet__volume__volume_tasks__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[8] =
 {
   {
     "name",
@@ -1884,10 +2515,23 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "fresh_starts",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Volume__VolumeTaskReport, n_fresh_starts),
+    offsetof(Martlet__Volume__VolumeTaskReport, fresh_starts),
+    &martlet__volume__volume_fresh_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task_report__field_indices_by_name[] = {
   1,   /* field[1] = done */
   2,   /* field[2] = failure */
+  7,   /* field[7] = fresh_starts */
   0,   /* field[0] = name */
   3,   /* field[3] = permanent */
   4,   /* field[4] = progress */
@@ -1897,7 +2541,7 @@ static const unsigned martlet__volume__volume_task_report__field_indices_by_name
 static const ProtobufCIntRange martlet__volume__volume_task_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor =
 {
@@ -1907,14 +2551,14 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor
   "Martlet__Volume__VolumeTaskReport",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTaskReport),
-  7,
+  8,
   martlet__volume__volume_task_report__field_descriptors,
   martlet__volume__volume_task_report__field_indices_by_name,
   1,  martlet__volume__volume_task_report__number_ranges,
   (ProtobufCMessageInit) martlet__volume__volume_task_report__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__field_descriptors[1] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__field_descriptors[2] =
 {
   {
     "reports",
@@ -1928,14 +2572,27 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__fiel
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "rebooting",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTaskReports, rebooting),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task_reports__field_indices_by_name[] = {
+  1,   /* field[1] = rebooting */
   0,   /* field[0] = reports */
 };
 static const ProtobufCIntRange martlet__volume__volume_task_reports__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 1 }
+  { 0, 2 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task_reports__descriptor =
 {
@@ -1945,7 +2602,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_reports__descripto
   "Martlet__Volume__VolumeTaskReports",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTaskReports),
-  1,
+  2,
   martlet__volume__volume_task_reports__field_descriptors,
   martlet__volume__volume_task_reports__field_indices_by_name,
   1,  martlet__volume__volume_task_reports__number_ranges,
@@ -2086,6 +2743,34 @@ const ProtobufCEnumDescriptor martlet__volume__volume_copy_place__descriptor =
   martlet__volume__volume_copy_place__enum_values_by_name,
   1,
   martlet__volume__volume_copy_place__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__volume__volume_loss_kind__enum_values_by_number[2] =
+{
+  { "LOST_WRITES", "MARTLET__VOLUME__VOLUME_LOSS_KIND__LOST_WRITES", 0 },
+  { "BEGAN_AGAIN", "MARTLET__VOLUME__VOLUME_LOSS_KIND__BEGAN_AGAIN", 1 },
+};
+static const ProtobufCIntRange martlet__volume__volume_loss_kind__value_ranges[] = {
+{0, 0},{0, 2}
+};
+static const ProtobufCEnumValueIndex martlet__volume__volume_loss_kind__enum_values_by_name[2] =
+{
+  { "BEGAN_AGAIN", 1 },
+  { "LOST_WRITES", 0 },
+};
+const ProtobufCEnumDescriptor martlet__volume__volume_loss_kind__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.volume.VolumeLossKind",
+  "VolumeLossKind",
+  "Martlet__Volume__VolumeLossKind",
+  "martlet.volume",
+  2,
+  martlet__volume__volume_loss_kind__enum_values_by_number,
+  2,
+  martlet__volume__volume_loss_kind__enum_values_by_name,
+  1,
+  martlet__volume__volume_loss_kind__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
 static const ProtobufCEnumValue martlet__volume__volume_action__enum_values_by_number[8] =

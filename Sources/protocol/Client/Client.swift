@@ -41,6 +41,8 @@ package final class Client {
     /// The cluster that the member at each address named when it was last connected.
     private var clusters: [Address: UInt64] = [:]
     let changes = ClusterChanges()
+    /// Unless it is 0, only a member of this cluster may serve the first call.
+    package var firstCluster: UInt64 = 0
     private lazy var leaderCheck = LeaderCheck(self)
     private var parked: [RetriedCall] = []
     private var timer: Timer?
@@ -317,6 +319,8 @@ package final class Client {
     func channel(to address: Address) -> Channel {
         if let channel = channels[address] { return channel }
         let seed = generator.next()
+        var settings = settings
+        if changes.clusterID == nil { settings.hello.clusterID = firstCluster }
         let channel = Channel(
             on: loop, to: address, settings,
             generator: SeededGenerator(seed: seed, name: "channel"),

@@ -31,6 +31,8 @@ package enum SystemKeys {
     /// See proto/health.proto.
     package static let health = key("health/")
     package static let nameConflicts = key("health/conflicts/")
+    package static let removedMachines = key("health/removed/")
+    package static let founding = key("health/founding")
     package static let bans = key("health/bans/")
     package static let problems = key("health/problems/")
     package static let caRotation = key("health/ca-rotation")
@@ -42,6 +44,7 @@ package enum SystemKeys {
     package static let backupStatuses = key("health/backups/")
     package static let backupSeries = key("backups/series")
     package static let backupTarget = key("secrets/.backup-target")
+    package static let backupPasswords = key("secrets/.backup-passwords")
     /// See proto/network.proto.
     package static let network = key("network/")
     package static let networkStatuses = key("network/machines/")

@@ -56,6 +56,8 @@ int martlet_write_out(int descriptor, int64_t offset, int64_t count);
 int martlet_sync_file_system(int descriptor);
 /// The magic number of a file system; statfs(2).
 int64_t martlet_file_system_type(int descriptor);
+/// When a file was made, in nanoseconds since 1970; 0 if its file system does not say; statx(2).
+int64_t martlet_birth_time(const char *path);
 /// Sets or clears O_DIRECT, where the file system knows it.
 void martlet_pass_cache(int descriptor, bool passes);
 

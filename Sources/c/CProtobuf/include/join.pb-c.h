@@ -61,10 +61,16 @@ typedef enum _Martlet__Join__RecoverAction {
 struct  Martlet__Join__JoinStatusRequest
 {
   ProtobufCMessage base;
+  /*
+   * The common name and the public key (in PEM) of the caller's certificate, if it wants to know
+   * whether it was removed. TLS refuses the certificate itself in that case.
+   */
+  char *user;
+  ProtobufCBinaryData public_key;
 };
 #define MARTLET__JOIN__JOIN_STATUS_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_status_request__descriptor) \
-     }
+    , (char *)protobuf_c_empty_string, {0,NULL} }
 
 
 struct  Martlet__Join__JoinStatusResponse
@@ -95,10 +101,19 @@ struct  Martlet__Join__JoinStatusResponse
    * a rotation get from the CA that it knows to the current one.
    */
   ProtobufCBinaryData authorities;
+  /*
+   * The cluster has revoked the key in the request.
+   */
+  protobuf_c_boolean is_removed;
+  /*
+   * The ID of its store's cluster, and the one in "\0health/founding" (health.proto); 0 if unknown.
+   */
+  uint64_t cluster_id;
+  uint64_t founding_id;
 };
 #define MARTLET__JOIN__JOIN_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, {0,NULL}, 0, 0,NULL, 0, {0,NULL} }
+    , (char *)protobuf_c_empty_string, 0, {0,NULL}, 0, 0,NULL, 0, {0,NULL}, 0, 0, 0 }
 
 
 /*

@@ -20,6 +20,8 @@ typedef struct Martlet__Project__ProjectService Martlet__Project__ProjectService
 typedef struct Martlet__Project__ProjectRecord Martlet__Project__ProjectRecord;
 typedef struct Martlet__Project__ProjectUnitState Martlet__Project__ProjectUnitState;
 typedef struct Martlet__Project__ProjectUnit Martlet__Project__ProjectUnit;
+typedef struct Martlet__Project__MountEntry Martlet__Project__MountEntry;
+typedef struct Martlet__Project__MountListing Martlet__Project__MountListing;
 
 
 /* --- enums --- */
@@ -231,6 +233,53 @@ struct  Martlet__Project__ProjectUnit
     , NULL, NULL }
 
 
+/*
+ * A file, link or directory of a relative mount.
+ */
+struct  Martlet__Project__MountEntry
+{
+  ProtobufCMessage base;
+  /*
+   * Below the top of the mount's volume.
+   */
+  char *path;
+  /*
+   * "directory", "link:TARGET", "special", or a file's SHA-256 in hex; empty if nothing is there.
+   */
+  char *content;
+  /*
+   * Its permission bits.
+   */
+  uint32_t mode;
+  /*
+   * The file has a zero byte, as those of databases do.
+   */
+  protobuf_c_boolean is_binary;
+  /*
+   * A process has the file open for writing.
+   */
+  protobuf_c_boolean is_open;
+};
+#define MARTLET__PROJECT__MOUNT_ENTRY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__mount_entry__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0 }
+
+
+/*
+ * The entries are sorted by their paths. The file ".martlet-sent" at the top of a relative mount's
+ * volume has those that the workstation had at the last deployment.
+ */
+struct  Martlet__Project__MountListing
+{
+  ProtobufCMessage base;
+  size_t n_entries;
+  Martlet__Project__MountEntry **entries;
+};
+#define MARTLET__PROJECT__MOUNT_LISTING__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__mount_listing__descriptor) \
+    , 0,NULL }
+
+
 /* Martlet__Project__ServiceDependency methods */
 void   martlet__project__service_dependency__init
                      (Martlet__Project__ServiceDependency         *message);
@@ -326,6 +375,44 @@ Martlet__Project__ProjectUnit *
 void   martlet__project__project_unit__free_unpacked
                      (Martlet__Project__ProjectUnit *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Project__MountEntry methods */
+void   martlet__project__mount_entry__init
+                     (Martlet__Project__MountEntry         *message);
+size_t martlet__project__mount_entry__get_packed_size
+                     (const Martlet__Project__MountEntry   *message);
+size_t martlet__project__mount_entry__pack
+                     (const Martlet__Project__MountEntry   *message,
+                      uint8_t             *out);
+size_t martlet__project__mount_entry__pack_to_buffer
+                     (const Martlet__Project__MountEntry   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__MountEntry *
+       martlet__project__mount_entry__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__mount_entry__free_unpacked
+                     (Martlet__Project__MountEntry *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Project__MountListing methods */
+void   martlet__project__mount_listing__init
+                     (Martlet__Project__MountListing         *message);
+size_t martlet__project__mount_listing__get_packed_size
+                     (const Martlet__Project__MountListing   *message);
+size_t martlet__project__mount_listing__pack
+                     (const Martlet__Project__MountListing   *message,
+                      uint8_t             *out);
+size_t martlet__project__mount_listing__pack_to_buffer
+                     (const Martlet__Project__MountListing   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__MountListing *
+       martlet__project__mount_listing__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__mount_listing__free_unpacked
+                     (Martlet__Project__MountListing *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Project__ServiceDependency_Closure)
@@ -343,6 +430,12 @@ typedef void (*Martlet__Project__ProjectUnitState_Closure)
 typedef void (*Martlet__Project__ProjectUnit_Closure)
                  (const Martlet__Project__ProjectUnit *message,
                   void *closure_data);
+typedef void (*Martlet__Project__MountEntry_Closure)
+                 (const Martlet__Project__MountEntry *message,
+                  void *closure_data);
+typedef void (*Martlet__Project__MountListing_Closure)
+                 (const Martlet__Project__MountListing *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -358,6 +451,8 @@ extern const ProtobufCMessageDescriptor martlet__project__project_service__descr
 extern const ProtobufCMessageDescriptor martlet__project__project_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit_state__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__mount_entry__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__mount_listing__descriptor;
 
 PROTOBUF_C__END_DECLS
 

@@ -30,6 +30,9 @@ typedef struct Martlet__Scheduler__MachineHealth Martlet__Scheduler__MachineHeal
 typedef struct Martlet__Scheduler__VolumeRecord Martlet__Scheduler__VolumeRecord;
 typedef struct Martlet__Scheduler__VolumeUsage Martlet__Scheduler__VolumeUsage;
 typedef struct Martlet__Scheduler__VolumeInventory Martlet__Scheduler__VolumeInventory;
+typedef struct Martlet__Scheduler__VolumeGrant Martlet__Scheduler__VolumeGrant;
+typedef struct Martlet__Scheduler__VolumeStamp Martlet__Scheduler__VolumeStamp;
+typedef struct Martlet__Scheduler__VolumeLedger Martlet__Scheduler__VolumeLedger;
 typedef struct Martlet__Scheduler__MachineMark Martlet__Scheduler__MachineMark;
 typedef struct Martlet__Scheduler__Assignment Martlet__Scheduler__Assignment;
 typedef struct Martlet__Scheduler__UnitReport Martlet__Scheduler__UnitReport;
@@ -83,6 +86,22 @@ typedef enum _Martlet__Scheduler__VolumeKind {
   MARTLET__SCHEDULER__VOLUME_KIND__STICKY_UNIT = 2
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__SCHEDULER__VOLUME_KIND)
 } Martlet__Scheduler__VolumeKind;
+typedef enum _Martlet__Scheduler__VolumeTenure {
+  /*
+   * No generation is known for what is in the volume's place.
+   */
+  MARTLET__SCHEDULER__VOLUME_TENURE__UNSTAMPED = 0,
+  /*
+   * Units may have written to it in this generation.
+   */
+  MARTLET__SCHEDULER__VOLUME_TENURE__OWNED = 1,
+  /*
+   * An operation has put a copy in place, and no unit has been assigned to it since.
+   */
+  MARTLET__SCHEDULER__VOLUME_TENURE__ARRIVED = 2,
+  MARTLET__SCHEDULER__VOLUME_TENURE__DEPARTED = 3
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__SCHEDULER__VOLUME_TENURE)
+} Martlet__Scheduler__VolumeTenure;
 typedef enum _Martlet__Scheduler__AssignmentTarget {
   /*
    * Stop the unit if it is running, and remove it.
@@ -385,10 +404,18 @@ struct  Martlet__Scheduler__MachineRecord
    * Its scheduler copies volumes, and runs their operations when it leads (volume.proto).
    */
   protobuf_c_boolean copies_volumes;
+  /*
+   * Absent from older schedulers.
+   */
+  Martlet__Scheduler__VolumeLedger *ledger;
+  /*
+   * It keeps what containers write to attached files with [X-Mount], and places their units by that.
+   */
+  protobuf_c_boolean keeps_mounts;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0 }
 
 
 /*
@@ -502,10 +529,36 @@ struct  Martlet__Scheduler__VolumeRecord
    * The hold has ended. The unit's next assignment may be to a cordoned machine.
    */
   protobuf_c_boolean resumes;
+  /*
+   * It rises whenever the volume changes hands: to the time in milliseconds since 1970, or above
+   * the highest known one if that is more. Older schedulers write 0 here and in `cluster`.
+   */
+  uint64_t generation;
+  /*
+   * The store's cluster ID. A record with another has been restored, and the disks outrank it.
+   */
+  uint64_t cluster;
+  /*
+   * Why this may not be the newest copy; human-readable. No unit starts on it meanwhile. In an
+   * abandoned record: the copy is set aside when its machine has reported it.
+   */
+  char *doubt;
+  /*
+   * With `doubt`, the online machine whose copy is probably the newest; empty if there is none.
+   */
+  char *best_machine;
+  /*
+   * An operator has chosen this copy, and the leader has yet to give it a generation.
+   */
+  protobuf_c_boolean chosen;
+  /*
+   * The ID of the VolumeCopy (volume.proto) that this generation began with; 0 for none.
+   */
+  uint64_t copy;
 };
 #define MARTLET__SCHEDULER__VOLUME_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_record__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 /*
@@ -524,10 +577,18 @@ struct  Martlet__Scheduler__VolumeUsage
    * The last change of any of its files, in seconds since 1970.
    */
   uint64_t modified;
+  /*
+   * Those of its last VolumeFreshStart (volume.proto), or 0.
+   */
+  uint64_t began_again;
+  /*
+   * Set with `began_again`.
+   */
+  uint64_t last_intact;
 };
 #define MARTLET__SCHEDULER__VOLUME_USAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_usage__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduler__VolumeInventory
@@ -542,6 +603,96 @@ struct  Martlet__Scheduler__VolumeInventory
 };
 #define MARTLET__SCHEDULER__VOLUME_INVENTORY__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_inventory__descriptor) \
+    , 0,NULL, 0 }
+
+
+/*
+ * What an assignment says of one of its unit's VolumeRecords on that machine.
+ */
+struct  Martlet__Scheduler__VolumeGrant
+{
+  ProtobufCMessage base;
+  char *name;
+  Martlet__Scheduler__VolumeKind kind;
+  uint64_t generation;
+  /*
+   * The unit starts only if this is the store's cluster ID. It is 0 while the record is in doubt.
+   */
+  uint64_t cluster;
+  /*
+   * The machines that have or are getting a copy which could take over; sorted.
+   */
+  size_t n_followers;
+  char **followers;
+  uint64_t copy;
+};
+#define MARTLET__SCHEDULER__VOLUME_GRANT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_grant__descriptor) \
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, 0, 0, 0,NULL, 0 }
+
+
+/*
+ * What a machine knows of one volume. It is on the disk before a unit starts, or files are renamed.
+ */
+struct  Martlet__Scheduler__VolumeStamp
+{
+  ProtobufCMessage base;
+  char *name;
+  Martlet__Scheduler__VolumeKind kind;
+  Martlet__Scheduler__VolumeTenure tenure;
+  /*
+   * These two are from the last valid VolumeGrant.
+   */
+  uint64_t generation;
+  size_t n_followers;
+  char **followers;
+  /*
+   * The cluster ID of the store that has last granted or moved it.
+   */
+  uint64_t cluster;
+  /*
+   * Sorted. They tell apart the volumes of namespaces, and those of a template's instances.
+   */
+  size_t n_units;
+  char **units;
+  /*
+   * The machine that it has departed to.
+   */
+  char *successor;
+  /*
+   * The ID of the copy that has arrived, or of the diverged one that its departure has left here.
+   */
+  uint64_t copy;
+  /*
+   * Its directory has existed in this generation, and whether it does now.
+   */
+  protobuf_c_boolean was_found;
+  protobuf_c_boolean exists;
+  /*
+   * Its last VolumeGrant was not valid.
+   */
+  protobuf_c_boolean awaits_leader;
+};
+#define MARTLET__SCHEDULER__VOLUME_STAMP__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_stamp__descriptor) \
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__VOLUME_KIND__PODMAN_VOLUME, MARTLET__SCHEDULER__VOLUME_TENURE__UNSTAMPED, 0, 0,NULL, 0, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0 }
+
+
+/*
+ * It is also the file ".volumes" in the scheduler's data directory.
+ */
+struct  Martlet__Scheduler__VolumeLedger
+{
+  ProtobufCMessage base;
+  size_t n_stamps;
+  Martlet__Scheduler__VolumeStamp **stamps;
+  /*
+   * The cluster ID of the store that it was reported to. One that a backup brings back is outdated.
+   */
+  uint64_t cluster;
+};
+#define MARTLET__SCHEDULER__VOLUME_LEDGER__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__volume_ledger__descriptor) \
     , 0,NULL, 0 }
 
 
@@ -594,10 +745,15 @@ struct  Martlet__Scheduler__Assignment
    */
   protobuf_c_boolean ended;
   int32_t exit_code;
+  /*
+   * Empty from older schedulers, and in a machine's local state.
+   */
+  size_t n_volumes;
+  Martlet__Scheduler__VolumeGrant **volumes;
 };
 #define MARTLET__SCHEDULER__ASSIGNMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__assignment__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0,NULL }
 
 
 struct  Martlet__Scheduler__UnitReport
@@ -967,6 +1123,63 @@ Martlet__Scheduler__VolumeInventory *
 void   martlet__scheduler__volume_inventory__free_unpacked
                      (Martlet__Scheduler__VolumeInventory *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeGrant methods */
+void   martlet__scheduler__volume_grant__init
+                     (Martlet__Scheduler__VolumeGrant         *message);
+size_t martlet__scheduler__volume_grant__get_packed_size
+                     (const Martlet__Scheduler__VolumeGrant   *message);
+size_t martlet__scheduler__volume_grant__pack
+                     (const Martlet__Scheduler__VolumeGrant   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_grant__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeGrant   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeGrant *
+       martlet__scheduler__volume_grant__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_grant__free_unpacked
+                     (Martlet__Scheduler__VolumeGrant *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeStamp methods */
+void   martlet__scheduler__volume_stamp__init
+                     (Martlet__Scheduler__VolumeStamp         *message);
+size_t martlet__scheduler__volume_stamp__get_packed_size
+                     (const Martlet__Scheduler__VolumeStamp   *message);
+size_t martlet__scheduler__volume_stamp__pack
+                     (const Martlet__Scheduler__VolumeStamp   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_stamp__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeStamp   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeStamp *
+       martlet__scheduler__volume_stamp__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_stamp__free_unpacked
+                     (Martlet__Scheduler__VolumeStamp *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__VolumeLedger methods */
+void   martlet__scheduler__volume_ledger__init
+                     (Martlet__Scheduler__VolumeLedger         *message);
+size_t martlet__scheduler__volume_ledger__get_packed_size
+                     (const Martlet__Scheduler__VolumeLedger   *message);
+size_t martlet__scheduler__volume_ledger__pack
+                     (const Martlet__Scheduler__VolumeLedger   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__volume_ledger__pack_to_buffer
+                     (const Martlet__Scheduler__VolumeLedger   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__VolumeLedger *
+       martlet__scheduler__volume_ledger__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__volume_ledger__free_unpacked
+                     (Martlet__Scheduler__VolumeLedger *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__MachineMark methods */
 void   martlet__scheduler__machine_mark__init
                      (Martlet__Scheduler__MachineMark         *message);
@@ -1090,6 +1303,15 @@ typedef void (*Martlet__Scheduler__VolumeUsage_Closure)
 typedef void (*Martlet__Scheduler__VolumeInventory_Closure)
                  (const Martlet__Scheduler__VolumeInventory *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeGrant_Closure)
+                 (const Martlet__Scheduler__VolumeGrant *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeStamp_Closure)
+                 (const Martlet__Scheduler__VolumeStamp *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__VolumeLedger_Closure)
+                 (const Martlet__Scheduler__VolumeLedger *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__MachineMark_Closure)
                  (const Martlet__Scheduler__MachineMark *message,
                   void *closure_data);
@@ -1111,6 +1333,7 @@ typedef void (*Martlet__Scheduler__Verdict_Closure)
 extern const ProtobufCEnumDescriptor    martlet__scheduler__unit_target__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__rollout_phase__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__volume_kind__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__scheduler__volume_tenure__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__assignment_target__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__scheduler__unit_health__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_wish__descriptor;
@@ -1128,6 +1351,9 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__machine_health__desc
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_usage__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_inventory__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_grant__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_stamp__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor;

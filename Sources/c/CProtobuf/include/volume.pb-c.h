@@ -22,6 +22,10 @@ typedef struct Martlet__Volume__PlannedSwitch Martlet__Volume__PlannedSwitch;
 typedef struct Martlet__Volume__VolumeOperation Martlet__Volume__VolumeOperation;
 typedef struct Martlet__Volume__VolumeCopy Martlet__Volume__VolumeCopy;
 typedef struct Martlet__Volume__VolumeBackup Martlet__Volume__VolumeBackup;
+typedef struct Martlet__Volume__BackupUpkeep Martlet__Volume__BackupUpkeep;
+typedef struct Martlet__Volume__VolumeLoss Martlet__Volume__VolumeLoss;
+typedef struct Martlet__Volume__VolumeFreshStart Martlet__Volume__VolumeFreshStart;
+typedef struct Martlet__Volume__VolumeCensus Martlet__Volume__VolumeCensus;
 typedef struct Martlet__Volume__VolumeImage Martlet__Volume__VolumeImage;
 typedef struct Martlet__Volume__VolumeTask Martlet__Volume__VolumeTask;
 typedef struct Martlet__Volume__VolumeTasks Martlet__Volume__VolumeTasks;
@@ -96,6 +100,17 @@ typedef enum _Martlet__Volume__VolumeCopyPlace {
   MARTLET__VOLUME__VOLUME_COPY_PLACE__MAYBE_INSTALLED = 2
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__VOLUME__VOLUME_COPY_PLACE)
 } Martlet__Volume__VolumeCopyPlace;
+typedef enum _Martlet__Volume__VolumeLossKind {
+  /*
+   * An older copy has taken over.
+   */
+  MARTLET__VOLUME__VOLUME_LOSS_KIND__LOST_WRITES = 0,
+  /*
+   * None of the volume's files was left.
+   */
+  MARTLET__VOLUME__VOLUME_LOSS_KIND__BEGAN_AGAIN = 1
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__VOLUME__VOLUME_LOSS_KIND)
+} Martlet__Volume__VolumeLossKind;
 typedef enum _Martlet__Volume__VolumeAction {
   /*
    * Accept passes for as long as the task exists.
@@ -318,7 +333,7 @@ struct  Martlet__Volume__VolumeCopy
 
 
 /*
- * Without volumes, it is about the pushed images.
+ * Without volumes, it is about the pushed images and the repository.
  */
 struct  Martlet__Volume__VolumeBackup
 {
@@ -334,10 +349,123 @@ struct  Martlet__Volume__VolumeBackup
   char *failure;
   uint64_t interval_seconds;
   uint64_t attempted;
+  /*
+   * Only in the record without volumes.
+   */
+  Martlet__Volume__BackupUpkeep *upkeep;
 };
 #define MARTLET__VOLUME__VOLUME_BACKUP__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_backup__descriptor) \
-    , NULL, 0, (char *)protobuf_c_empty_string, 0, 0 }
+    , NULL, 0, (char *)protobuf_c_empty_string, 0, 0, NULL }
+
+
+/*
+ * The state of the restic repository in the target. Times are in seconds since 1970, and failures are
+ * human-readable.
+ */
+struct  Martlet__Volume__BackupUpkeep
+{
+  ProtobufCMessage base;
+  /*
+   * When the last check began, and why it failed.
+   */
+  uint64_t checked;
+  char *check_failure;
+  /*
+   * The check reads this one of so many parts of the data, counted from 1. One that failed is read again.
+   */
+  uint32_t part;
+  uint32_t parts;
+  /*
+   * When old backups were last to be deleted, and why that failed.
+   */
+  uint64_t pruned;
+  char *prune_failure;
+};
+#define MARTLET__VOLUME__BACKUP_UPKEEP__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__backup_upkeep__descriptor) \
+    , 0, (char *)protobuf_c_empty_string, 0, 0, 0, (char *)protobuf_c_empty_string }
+
+
+/*
+ * Data that the current copy lacks. It is a problem until an operator accepts it.
+ */
+struct  Martlet__Volume__VolumeLoss
+{
+  ProtobufCMessage base;
+  uint64_t id;
+  Martlet__Volume__VolumeLossKind kind;
+  Martlet__Volume__VolumeSet *data;
+  /*
+   * The machine that had the data.
+   */
+  char *machine;
+  /*
+   * In nanoseconds since 1970. The writes between these are missing, or the files vanished between them.
+   */
+  uint64_t since;
+  uint64_t until;
+  /*
+   * The ID of the VolumeCopy that has the data; 0 if there is none.
+   */
+  uint64_t copy;
+  /*
+   * For LOST_WRITES, the machine whose copy has taken over.
+   */
+  char *successor;
+  protobuf_c_boolean accepted;
+};
+#define MARTLET__VOLUME__VOLUME_LOSS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_loss__descriptor) \
+    , 0, MARTLET__VOLUME__VOLUME_LOSS_KIND__LOST_WRITES, NULL, (char *)protobuf_c_empty_string, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A machine has found none of a volume's earlier files. The times are in nanoseconds since 1970.
+ */
+struct  Martlet__Volume__VolumeFreshStart
+{
+  ProtobufCMessage base;
+  Martlet__Volume__VolumeName *volume;
+  /*
+   * When some were last seen, and when none was.
+   */
+  uint64_t last_intact;
+  uint64_t began_again;
+};
+#define MARTLET__VOLUME__VOLUME_FRESH_START__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_fresh_start__descriptor) \
+    , NULL, 0, 0 }
+
+
+/*
+ * What a machine remembers of a volume's files, in the file `census` beside the volume's copies.
+ */
+struct  Martlet__Volume__VolumeCensus
+{
+  ProtobufCMessage base;
+  /*
+   * When it was taken, in nanoseconds since 1970.
+   */
+  uint64_t time;
+  /*
+   * The latest birth time among the files that it has seen.
+   */
+  uint64_t newest_birth;
+  /*
+   * Some file has had content.
+   */
+  protobuf_c_boolean has_data;
+  /*
+   * The hashes of the files' paths, in hex; empty if there are many.
+   */
+  size_t n_files;
+  char **files;
+  Martlet__Volume__VolumeFreshStart *fresh_start;
+};
+#define MARTLET__VOLUME__VOLUME_CENSUS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_census__descriptor) \
+    , 0, 0, 0, 0,NULL, NULL }
 
 
 struct  Martlet__Volume__VolumeImage
@@ -408,10 +536,18 @@ struct  Martlet__Volume__VolumeTask
    * For INSTALL, the ID for what is set aside.
    */
   uint64_t aside;
+  /*
+   * For an archive that is unpacked, "UID:GID" of all its files; empty to keep their owners.
+   */
+  char *owner;
+  /*
+   * For an archive that is unpacked: if the volume's owner owns none of its files, it gets them all.
+   */
+  protobuf_c_boolean adapts_owner;
 };
 #define MARTLET__VOLUME__VOLUME_TASK__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Volume__VolumeTasks
@@ -423,10 +559,15 @@ struct  Martlet__Volume__VolumeTasks
    * The tasks of another cluster ID are ignored.
    */
   uint64_t cluster;
+  /*
+   * The images of the units whose standby copies the machine has. It pulls them ahead of time.
+   */
+  size_t n_standby_images;
+  Martlet__Volume__VolumeImage **standby_images;
 };
 #define MARTLET__VOLUME__VOLUME_TASKS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_tasks__descriptor) \
-    , 0,NULL, 0 }
+    , 0,NULL, 0, 0,NULL }
 
 
 struct  Martlet__Volume__VolumeTaskReport
@@ -451,10 +592,15 @@ struct  Martlet__Volume__VolumeTaskReport
    * SEND_FROZEN has found a volume that was made after the last standby copy.
    */
   protobuf_c_boolean recreated;
+  /*
+   * The sending actions look for these after their last pass.
+   */
+  size_t n_fresh_starts;
+  Martlet__Volume__VolumeFreshStart **fresh_starts;
 };
 #define MARTLET__VOLUME__VOLUME_TASK_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task_report__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0, 0, 0,NULL }
 
 
 struct  Martlet__Volume__VolumeTaskReports
@@ -462,10 +608,14 @@ struct  Martlet__Volume__VolumeTaskReports
   ProtobufCMessage base;
   size_t n_reports;
   Martlet__Volume__VolumeTaskReport **reports;
+  /*
+   * The machine has gone down for a reboot. This record has no lease, and is deleted on its return.
+   */
+  protobuf_c_boolean rebooting;
 };
 #define MARTLET__VOLUME__VOLUME_TASK_REPORTS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task_reports__descriptor) \
-    , 0,NULL }
+    , 0,NULL, 0 }
 
 
 /* Martlet__Volume__VolumeName methods */
@@ -601,6 +751,82 @@ Martlet__Volume__VolumeBackup *
 void   martlet__volume__volume_backup__free_unpacked
                      (Martlet__Volume__VolumeBackup *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Volume__BackupUpkeep methods */
+void   martlet__volume__backup_upkeep__init
+                     (Martlet__Volume__BackupUpkeep         *message);
+size_t martlet__volume__backup_upkeep__get_packed_size
+                     (const Martlet__Volume__BackupUpkeep   *message);
+size_t martlet__volume__backup_upkeep__pack
+                     (const Martlet__Volume__BackupUpkeep   *message,
+                      uint8_t             *out);
+size_t martlet__volume__backup_upkeep__pack_to_buffer
+                     (const Martlet__Volume__BackupUpkeep   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__BackupUpkeep *
+       martlet__volume__backup_upkeep__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__backup_upkeep__free_unpacked
+                     (Martlet__Volume__BackupUpkeep *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Volume__VolumeLoss methods */
+void   martlet__volume__volume_loss__init
+                     (Martlet__Volume__VolumeLoss         *message);
+size_t martlet__volume__volume_loss__get_packed_size
+                     (const Martlet__Volume__VolumeLoss   *message);
+size_t martlet__volume__volume_loss__pack
+                     (const Martlet__Volume__VolumeLoss   *message,
+                      uint8_t             *out);
+size_t martlet__volume__volume_loss__pack_to_buffer
+                     (const Martlet__Volume__VolumeLoss   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__VolumeLoss *
+       martlet__volume__volume_loss__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__volume_loss__free_unpacked
+                     (Martlet__Volume__VolumeLoss *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Volume__VolumeFreshStart methods */
+void   martlet__volume__volume_fresh_start__init
+                     (Martlet__Volume__VolumeFreshStart         *message);
+size_t martlet__volume__volume_fresh_start__get_packed_size
+                     (const Martlet__Volume__VolumeFreshStart   *message);
+size_t martlet__volume__volume_fresh_start__pack
+                     (const Martlet__Volume__VolumeFreshStart   *message,
+                      uint8_t             *out);
+size_t martlet__volume__volume_fresh_start__pack_to_buffer
+                     (const Martlet__Volume__VolumeFreshStart   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__VolumeFreshStart *
+       martlet__volume__volume_fresh_start__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__volume_fresh_start__free_unpacked
+                     (Martlet__Volume__VolumeFreshStart *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Volume__VolumeCensus methods */
+void   martlet__volume__volume_census__init
+                     (Martlet__Volume__VolumeCensus         *message);
+size_t martlet__volume__volume_census__get_packed_size
+                     (const Martlet__Volume__VolumeCensus   *message);
+size_t martlet__volume__volume_census__pack
+                     (const Martlet__Volume__VolumeCensus   *message,
+                      uint8_t             *out);
+size_t martlet__volume__volume_census__pack_to_buffer
+                     (const Martlet__Volume__VolumeCensus   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__VolumeCensus *
+       martlet__volume__volume_census__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__volume_census__free_unpacked
+                     (Martlet__Volume__VolumeCensus *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Volume__VolumeImage methods */
 void   martlet__volume__volume_image__init
                      (Martlet__Volume__VolumeImage         *message);
@@ -719,6 +945,18 @@ typedef void (*Martlet__Volume__VolumeCopy_Closure)
 typedef void (*Martlet__Volume__VolumeBackup_Closure)
                  (const Martlet__Volume__VolumeBackup *message,
                   void *closure_data);
+typedef void (*Martlet__Volume__BackupUpkeep_Closure)
+                 (const Martlet__Volume__BackupUpkeep *message,
+                  void *closure_data);
+typedef void (*Martlet__Volume__VolumeLoss_Closure)
+                 (const Martlet__Volume__VolumeLoss *message,
+                  void *closure_data);
+typedef void (*Martlet__Volume__VolumeFreshStart_Closure)
+                 (const Martlet__Volume__VolumeFreshStart *message,
+                  void *closure_data);
+typedef void (*Martlet__Volume__VolumeCensus_Closure)
+                 (const Martlet__Volume__VolumeCensus *message,
+                  void *closure_data);
 typedef void (*Martlet__Volume__VolumeImage_Closure)
                  (const Martlet__Volume__VolumeImage *message,
                   void *closure_data);
@@ -744,6 +982,7 @@ extern const ProtobufCEnumDescriptor    martlet__volume__volume_operation_kind__
 extern const ProtobufCEnumDescriptor    martlet__volume__volume_phase__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__volume__volume_role__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__volume__volume_copy_place__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__volume__volume_loss_kind__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__volume__volume_action__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_name__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_set__descriptor;
@@ -752,6 +991,10 @@ extern const ProtobufCMessageDescriptor martlet__volume__planned_switch__descrip
 extern const ProtobufCMessageDescriptor martlet__volume__volume_operation__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_backup__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__backup_upkeep__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__volume_loss__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__volume_fresh_start__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__volume_census__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor;

@@ -61,8 +61,17 @@ public enum RecoverAction: RawRepresentable, Hashable, Sendable {
 
 /// Needs no client certificate or token.
 package struct JoinStatusRequest: WireMessage {
+    /// The common name and the public key (in PEM) of the caller's certificate, if it wants to know
+    /// whether it was removed. TLS refuses the certificate itself in that case.
+    package var user: String
+    package var publicKey: [UInt8]
 
-    package init() {}
+    package init() { self.init(user: "") }
+
+    package init(user: String = "", publicKey: [UInt8] = []) {
+        self.user = user
+        self.publicKey = publicKey
+    }
 }
 
 extension JoinStatusRequest {
@@ -83,9 +92,13 @@ extension JoinStatusRequest: @unsafe Packed {
 
     package init(unpacking raw: Martlet__Join__JoinStatusRequest) {
         self.init()
+        user = unsafe String(unpacking: raw.user)
+        publicKey = unsafe [UInt8](unpacking: raw.public_key)
     }
 
     package func pack(into raw: inout Martlet__Join__JoinStatusRequest, _ arena: MessageArena) {
+        unsafe raw.user = arena.copy(user)
+        unsafe raw.public_key = arena.copy(publicKey)
     }
 }
 
@@ -107,6 +120,12 @@ package struct JoinStatusResponse: WireMessage {
     /// missed
     /// a rotation get from the CA that it knows to the current one.
     package var authorities: [UInt8]
+    /// The cluster has revoked the key in the request.
+    package var isRemoved: Bool
+    /// The ID of its store's cluster, and the one in "\0health/founding" (health.proto); 0 if
+    /// unknown.
+    package var clusterID: UInt64
+    package var foundingID: UInt64
 
     package init() { self.init(machine: "") }
 
@@ -117,7 +136,10 @@ package struct JoinStatusResponse: WireMessage {
         knowsCluster: Bool = false,
         replacedClusters: [String] = [],
         recoveredAt: UInt64 = 0,
-        authorities: [UInt8] = []
+        authorities: [UInt8] = [],
+        isRemoved: Bool = false,
+        clusterID: UInt64 = 0,
+        foundingID: UInt64 = 0
     ) {
         self.machine = machine
         self.joined = joined
@@ -126,6 +148,9 @@ package struct JoinStatusResponse: WireMessage {
         self.replacedClusters = replacedClusters
         self.recoveredAt = recoveredAt
         self.authorities = authorities
+        self.isRemoved = isRemoved
+        self.clusterID = clusterID
+        self.foundingID = foundingID
     }
 }
 
@@ -154,6 +179,9 @@ extension JoinStatusResponse: @unsafe Packed {
         replacedClusters = unsafe Array(unpacking: raw.replaced_clusters, raw.n_replaced_clusters)
         recoveredAt = unsafe raw.recovered_at
         authorities = unsafe [UInt8](unpacking: raw.authorities)
+        isRemoved = unsafe raw.is_removed != 0
+        clusterID = unsafe raw.cluster_id
+        foundingID = unsafe raw.founding_id
     }
 
     package func pack(into raw: inout Martlet__Join__JoinStatusResponse, _ arena: MessageArena) {
@@ -165,6 +193,9 @@ extension JoinStatusResponse: @unsafe Packed {
         unsafe raw.replaced_clusters = arena.copy(replacedClusters)
         unsafe raw.recovered_at = recoveredAt
         unsafe raw.authorities = arena.copy(authorities)
+        unsafe raw.is_removed = isRemoved ? 1 : 0
+        unsafe raw.cluster_id = clusterID
+        unsafe raw.founding_id = foundingID
     }
 }
 

@@ -479,3 +479,107 @@ extension ProjectUnit: @unsafe Packed {
         unsafe raw.before = arena.copy(before)
     }
 }
+
+/// A file, link or directory of a relative mount.
+package struct MountEntry: WireMessage {
+    /// Below the top of the mount's volume.
+    package var path: String
+    /// "directory", "link:TARGET", "special", or a file's SHA-256 in hex; empty if nothing is
+    /// there.
+    package var content: String
+    /// Its permission bits.
+    package var mode: UInt32
+    /// The file has a zero byte, as those of databases do.
+    package var isBinary: Bool
+    /// A process has the file open for writing.
+    package var isOpen: Bool
+
+    package init() { self.init(path: "") }
+
+    package init(
+        path: String = "",
+        content: String = "",
+        mode: UInt32 = 0,
+        isBinary: Bool = false,
+        isOpen: Bool = false
+    ) {
+        self.path = path
+        self.content = content
+        self.mode = mode
+        self.isBinary = isBinary
+        self.isOpen = isOpen
+    }
+}
+
+extension MountEntry {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MountEntry: @unsafe Packed {
+    package static var name: StaticString { "MountEntry" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__MountEntry>) {
+        unsafe martlet__project__mount_entry__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__MountEntry) {
+        self.init()
+        path = unsafe String(unpacking: raw.path)
+        content = unsafe String(unpacking: raw.content)
+        mode = unsafe raw.mode
+        isBinary = unsafe raw.is_binary != 0
+        isOpen = unsafe raw.is_open != 0
+    }
+
+    package func pack(into raw: inout Martlet__Project__MountEntry, _ arena: MessageArena) {
+        unsafe raw.path = arena.copy(path)
+        unsafe raw.content = arena.copy(content)
+        unsafe raw.mode = mode
+        unsafe raw.is_binary = isBinary ? 1 : 0
+        unsafe raw.is_open = isOpen ? 1 : 0
+    }
+}
+
+/// The entries are sorted by their paths. The file ".martlet-sent" at the top of a relative mount's
+/// volume has those that the workstation had at the last deployment.
+package struct MountListing: WireMessage {
+    package var entries: [MountEntry]
+
+    package init() { self.init(entries: []) }
+
+    package init(entries: [MountEntry] = []) {
+        self.entries = entries
+    }
+}
+
+extension MountListing {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MountListing: @unsafe Packed {
+    package static var name: StaticString { "MountListing" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__MountListing>) {
+        unsafe martlet__project__mount_listing__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__MountListing) {
+        self.init()
+        entries = unsafe Array(unpacking: raw.entries, raw.n_entries)
+    }
+
+    package func pack(into raw: inout Martlet__Project__MountListing, _ arena: MessageArena) {
+        unsafe raw.n_entries = entries.count
+        unsafe raw.entries = arena.copy(entries)
+    }
+}

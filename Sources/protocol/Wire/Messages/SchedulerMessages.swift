@@ -99,6 +99,38 @@ public enum VolumeKind: RawRepresentable, Hashable, Sendable {
     }
 }
 
+public enum VolumeTenure: RawRepresentable, Hashable, Sendable {
+    /// No generation is known for what is in the volume's place.
+    case unstamped
+    /// Units may have written to it in this generation.
+    case owned
+    /// An operation has put a copy in place, and no unit has been assigned to it since.
+    case arrived
+    case departed
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .unstamped
+        case 1: self = .owned
+        case 2: self = .arrived
+        case 3: self = .departed
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .unstamped: 0
+        case .owned: 1
+        case .arrived: 2
+        case .departed: 3
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 public enum AssignmentTarget: RawRepresentable, Hashable, Sendable {
     /// Stop the unit if it is running, and remove it.
     case gone
@@ -661,6 +693,11 @@ package struct MachineRecord: WireMessage {
     package var runsProjects: Bool
     /// Its scheduler copies volumes, and runs their operations when it leads (volume.proto).
     package var copiesVolumes: Bool
+    /// Absent from older schedulers.
+    package var ledger: VolumeLedger?
+    /// It keeps what containers write to attached files with [X-Mount], and places their units by
+    /// that.
+    package var keepsMounts: Bool
 
     package init() { self.init(id: "") }
 
@@ -680,7 +717,9 @@ package struct MachineRecord: WireMessage {
         hasNetwork: Bool = false,
         keepsImages: Bool = false,
         runsProjects: Bool = false,
-        copiesVolumes: Bool = false
+        copiesVolumes: Bool = false,
+        ledger: VolumeLedger? = nil,
+        keepsMounts: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -698,6 +737,8 @@ package struct MachineRecord: WireMessage {
         self.keepsImages = keepsImages
         self.runsProjects = runsProjects
         self.copiesVolumes = copiesVolumes
+        self.ledger = ledger
+        self.keepsMounts = keepsMounts
     }
 }
 
@@ -735,6 +776,8 @@ extension MachineRecord: @unsafe Packed {
         keepsImages = unsafe raw.keeps_images != 0
         runsProjects = unsafe raw.runs_projects != 0
         copiesVolumes = unsafe raw.copies_volumes != 0
+        ledger = unsafe VolumeLedger?(unpacking: raw.ledger)
+        keepsMounts = unsafe raw.keeps_mounts != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -755,6 +798,8 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.keeps_images = keepsImages ? 1 : 0
         unsafe raw.runs_projects = runsProjects ? 1 : 0
         unsafe raw.copies_volumes = copiesVolumes ? 1 : 0
+        unsafe raw.ledger = arena.copy(ledger)
+        unsafe raw.keeps_mounts = keepsMounts ? 1 : 0
     }
 }
 
@@ -976,6 +1021,20 @@ package struct VolumeRecord: WireMessage {
     package var movingTo: String
     /// The hold has ended. The unit's next assignment may be to a cordoned machine.
     package var resumes: Bool
+    /// It rises whenever the volume changes hands: to the time in milliseconds since 1970, or above
+    /// the highest known one if that is more. Older schedulers write 0 here and in `cluster`.
+    package var generation: UInt64
+    /// The store's cluster ID. A record with another has been restored, and the disks outrank it.
+    package var cluster: UInt64
+    /// Why this may not be the newest copy; human-readable. No unit starts on it meanwhile. In an
+    /// abandoned record: the copy is set aside when its machine has reported it.
+    package var doubt: String
+    /// With `doubt`, the online machine whose copy is probably the newest; empty if there is none.
+    package var bestMachine: String
+    /// An operator has chosen this copy, and the leader has yet to give it a generation.
+    package var chosen: Bool
+    /// The ID of the VolumeCopy (volume.proto) that this generation began with; 0 for none.
+    package var copy: UInt64
 
     package init() { self.init(name: "") }
 
@@ -988,7 +1047,13 @@ package struct VolumeRecord: WireMessage {
         machineID: String = "",
         abandoned: Bool = false,
         movingTo: String = "",
-        resumes: Bool = false
+        resumes: Bool = false,
+        generation: UInt64 = 0,
+        cluster: UInt64 = 0,
+        doubt: String = "",
+        bestMachine: String = "",
+        chosen: Bool = false,
+        copy: UInt64 = 0
     ) {
         self.name = name
         self.kind = kind
@@ -999,6 +1064,12 @@ package struct VolumeRecord: WireMessage {
         self.abandoned = abandoned
         self.movingTo = movingTo
         self.resumes = resumes
+        self.generation = generation
+        self.cluster = cluster
+        self.doubt = doubt
+        self.bestMachine = bestMachine
+        self.chosen = chosen
+        self.copy = copy
     }
 }
 
@@ -1029,6 +1100,12 @@ extension VolumeRecord: @unsafe Packed {
         abandoned = unsafe raw.abandoned != 0
         movingTo = unsafe String(unpacking: raw.moving_to)
         resumes = unsafe raw.resumes != 0
+        generation = unsafe raw.generation
+        cluster = unsafe raw.cluster
+        doubt = unsafe String(unpacking: raw.doubt)
+        bestMachine = unsafe String(unpacking: raw.best_machine)
+        chosen = unsafe raw.chosen != 0
+        copy = unsafe raw.copy
     }
 
     package func pack(into raw: inout Martlet__Scheduler__VolumeRecord, _ arena: MessageArena) {
@@ -1041,6 +1118,12 @@ extension VolumeRecord: @unsafe Packed {
         unsafe raw.abandoned = abandoned ? 1 : 0
         unsafe raw.moving_to = arena.copy(movingTo)
         unsafe raw.resumes = resumes ? 1 : 0
+        unsafe raw.generation = generation
+        unsafe raw.cluster = cluster
+        unsafe raw.doubt = arena.copy(doubt)
+        unsafe raw.best_machine = arena.copy(bestMachine)
+        unsafe raw.chosen = chosen ? 1 : 0
+        unsafe raw.copy = copy
     }
 }
 
@@ -1052,6 +1135,10 @@ package struct VolumeUsage: WireMessage {
     package var size: UInt64
     /// The last change of any of its files, in seconds since 1970.
     package var modified: UInt64
+    /// Those of its last VolumeFreshStart (volume.proto), or 0.
+    package var beganAgain: UInt64
+    /// Set with `began_again`.
+    package var lastIntact: UInt64
 
     package init() { self.init(name: "") }
 
@@ -1059,12 +1146,16 @@ package struct VolumeUsage: WireMessage {
         name: String = "",
         kind: VolumeKind = VolumeKind(rawValue: 0),
         size: UInt64 = 0,
-        modified: UInt64 = 0
+        modified: UInt64 = 0,
+        beganAgain: UInt64 = 0,
+        lastIntact: UInt64 = 0
     ) {
         self.name = name
         self.kind = kind
         self.size = size
         self.modified = modified
+        self.beganAgain = beganAgain
+        self.lastIntact = lastIntact
     }
 }
 
@@ -1090,6 +1181,8 @@ extension VolumeUsage: @unsafe Packed {
         kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
         size = unsafe raw.size
         modified = unsafe raw.modified
+        beganAgain = unsafe raw.began_again
+        lastIntact = unsafe raw.last_intact
     }
 
     package func pack(into raw: inout Martlet__Scheduler__VolumeUsage, _ arena: MessageArena) {
@@ -1097,6 +1190,8 @@ extension VolumeUsage: @unsafe Packed {
         unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
         unsafe raw.size = size
         unsafe raw.modified = modified
+        unsafe raw.began_again = beganAgain
+        unsafe raw.last_intact = lastIntact
     }
 }
 
@@ -1139,6 +1234,223 @@ extension VolumeInventory: @unsafe Packed {
         unsafe raw.n_volumes = volumes.count
         unsafe raw.volumes = arena.copy(volumes)
         unsafe raw.truncated = truncated ? 1 : 0
+    }
+}
+
+/// What an assignment says of one of its unit's VolumeRecords on that machine.
+package struct VolumeGrant: WireMessage {
+    package var name: String
+    package var kind: VolumeKind
+    package var generation: UInt64
+    /// The unit starts only if this is the store's cluster ID. It is 0 while the record is in
+    /// doubt.
+    package var cluster: UInt64
+    /// The machines that have or are getting a copy which could take over; sorted.
+    package var followers: [String]
+    package var copy: UInt64
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        kind: VolumeKind = VolumeKind(rawValue: 0),
+        generation: UInt64 = 0,
+        cluster: UInt64 = 0,
+        followers: [String] = [],
+        copy: UInt64 = 0
+    ) {
+        self.name = name
+        self.kind = kind
+        self.generation = generation
+        self.cluster = cluster
+        self.followers = followers
+        self.copy = copy
+    }
+}
+
+extension VolumeGrant {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeGrant: @unsafe Packed {
+    package static var name: StaticString { "VolumeGrant" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeGrant>) {
+        unsafe martlet__scheduler__volume_grant__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__VolumeGrant) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        generation = unsafe raw.generation
+        cluster = unsafe raw.cluster
+        followers = unsafe Array(unpacking: raw.followers, raw.n_followers)
+        copy = unsafe raw.copy
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__VolumeGrant, _ arena: MessageArena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.generation = generation
+        unsafe raw.cluster = cluster
+        unsafe raw.n_followers = followers.count
+        unsafe raw.followers = arena.copy(followers)
+        unsafe raw.copy = copy
+    }
+}
+
+/// What a machine knows of one volume. It is on the disk before a unit starts, or files are
+/// renamed.
+package struct VolumeStamp: WireMessage {
+    package var name: String
+    package var kind: VolumeKind
+    package var tenure: VolumeTenure
+    /// These two are from the last valid VolumeGrant.
+    package var generation: UInt64
+    package var followers: [String]
+    /// The cluster ID of the store that has last granted or moved it.
+    package var cluster: UInt64
+    /// Sorted. They tell apart the volumes of namespaces, and those of a template's instances.
+    package var units: [String]
+    /// The machine that it has departed to.
+    package var successor: String
+    /// The ID of the copy that has arrived, or of the diverged one that its departure has left
+    /// here.
+    package var copy: UInt64
+    /// Its directory has existed in this generation, and whether it does now.
+    package var wasFound: Bool
+    package var exists: Bool
+    /// Its last VolumeGrant was not valid.
+    package var awaitsLeader: Bool
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        kind: VolumeKind = VolumeKind(rawValue: 0),
+        tenure: VolumeTenure = VolumeTenure(rawValue: 0),
+        generation: UInt64 = 0,
+        followers: [String] = [],
+        cluster: UInt64 = 0,
+        units: [String] = [],
+        successor: String = "",
+        copy: UInt64 = 0,
+        wasFound: Bool = false,
+        exists: Bool = false,
+        awaitsLeader: Bool = false
+    ) {
+        self.name = name
+        self.kind = kind
+        self.tenure = tenure
+        self.generation = generation
+        self.followers = followers
+        self.cluster = cluster
+        self.units = units
+        self.successor = successor
+        self.copy = copy
+        self.wasFound = wasFound
+        self.exists = exists
+        self.awaitsLeader = awaitsLeader
+    }
+}
+
+extension VolumeStamp {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeStamp: @unsafe Packed {
+    package static var name: StaticString { "VolumeStamp" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeStamp>) {
+        unsafe martlet__scheduler__volume_stamp__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__VolumeStamp) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        kind = unsafe VolumeKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        tenure = unsafe VolumeTenure(rawValue: Int32(bitPattern: raw.tenure.rawValue))
+        generation = unsafe raw.generation
+        followers = unsafe Array(unpacking: raw.followers, raw.n_followers)
+        cluster = unsafe raw.cluster
+        units = unsafe Array(unpacking: raw.units, raw.n_units)
+        successor = unsafe String(unpacking: raw.successor)
+        copy = unsafe raw.copy
+        wasFound = unsafe raw.was_found != 0
+        exists = unsafe raw.exists != 0
+        awaitsLeader = unsafe raw.awaits_leader != 0
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__VolumeStamp, _ arena: MessageArena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.tenure = .init(rawValue: UInt32(bitPattern: tenure.rawValue))
+        unsafe raw.generation = generation
+        unsafe raw.n_followers = followers.count
+        unsafe raw.followers = arena.copy(followers)
+        unsafe raw.cluster = cluster
+        unsafe raw.n_units = units.count
+        unsafe raw.units = arena.copy(units)
+        unsafe raw.successor = arena.copy(successor)
+        unsafe raw.copy = copy
+        unsafe raw.was_found = wasFound ? 1 : 0
+        unsafe raw.exists = exists ? 1 : 0
+        unsafe raw.awaits_leader = awaitsLeader ? 1 : 0
+    }
+}
+
+/// It is also the file ".volumes" in the scheduler's data directory.
+package struct VolumeLedger: WireMessage {
+    package var stamps: [VolumeStamp]
+    /// The cluster ID of the store that it was reported to. One that a backup brings back is
+    /// outdated.
+    package var cluster: UInt64
+
+    package init() { self.init(stamps: []) }
+
+    package init(stamps: [VolumeStamp] = [], cluster: UInt64 = 0) {
+        self.stamps = stamps
+        self.cluster = cluster
+    }
+}
+
+extension VolumeLedger {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeLedger: @unsafe Packed {
+    package static var name: StaticString { "VolumeLedger" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__VolumeLedger>) {
+        unsafe martlet__scheduler__volume_ledger__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__VolumeLedger) {
+        self.init()
+        stamps = unsafe Array(unpacking: raw.stamps, raw.n_stamps)
+        cluster = unsafe raw.cluster
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__VolumeLedger, _ arena: MessageArena) {
+        unsafe raw.n_stamps = stamps.count
+        unsafe raw.stamps = arena.copy(stamps)
+        unsafe raw.cluster = cluster
     }
 }
 
@@ -1220,6 +1532,8 @@ package struct Assignment: WireMessage {
     /// local state.
     package var ended: Bool
     package var exitCode: Int32
+    /// Empty from older schedulers, and in a machine's local state.
+    package var volumes: [VolumeGrant]
 
     package init() { self.init(text: "") }
 
@@ -1230,7 +1544,8 @@ package struct Assignment: WireMessage {
         started: Bool = false,
         machineID: String = "",
         ended: Bool = false,
-        exitCode: Int32 = 0
+        exitCode: Int32 = 0,
+        volumes: [VolumeGrant] = []
     ) {
         self.text = text
         self.target = target
@@ -1239,6 +1554,7 @@ package struct Assignment: WireMessage {
         self.machineID = machineID
         self.ended = ended
         self.exitCode = exitCode
+        self.volumes = volumes
     }
 }
 
@@ -1267,6 +1583,7 @@ extension Assignment: @unsafe Packed {
         machineID = unsafe String(unpacking: raw.machine_id)
         ended = unsafe raw.ended != 0
         exitCode = unsafe raw.exit_code
+        volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: MessageArena) {
@@ -1277,6 +1594,8 @@ extension Assignment: @unsafe Packed {
         unsafe raw.machine_id = arena.copy(machineID)
         unsafe raw.ended = ended ? 1 : 0
         unsafe raw.exit_code = exitCode
+        unsafe raw.n_volumes = volumes.count
+        unsafe raw.volumes = arena.copy(volumes)
     }
 }
 

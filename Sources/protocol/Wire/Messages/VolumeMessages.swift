@@ -143,6 +143,31 @@ public enum VolumeCopyPlace: RawRepresentable, Hashable, Sendable {
     }
 }
 
+public enum VolumeLossKind: RawRepresentable, Hashable, Sendable {
+    /// An older copy has taken over.
+    case lostWrites
+    /// None of the volume's files was left.
+    case beganAgain
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .lostWrites
+        case 1: self = .beganAgain
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .lostWrites: 0
+        case .beganAgain: 1
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 public enum VolumeAction: RawRepresentable, Hashable, Sendable {
     /// Accept passes for as long as the task exists.
     case receive
@@ -658,7 +683,7 @@ extension VolumeCopy: @unsafe Packed {
     }
 }
 
-/// Without volumes, it is about the pushed images.
+/// Without volumes, it is about the pushed images and the repository.
 package struct VolumeBackup: WireMessage {
     package var data: VolumeSet?
     /// Of the newest backup in the target, in seconds since 1970; 0 if there is none.
@@ -667,6 +692,8 @@ package struct VolumeBackup: WireMessage {
     package var failure: String
     package var intervalSeconds: UInt64
     package var attempted: UInt64
+    /// Only in the record without volumes.
+    package var upkeep: BackupUpkeep?
 
     package init() { self.init(data: nil) }
 
@@ -675,13 +702,15 @@ package struct VolumeBackup: WireMessage {
         time: UInt64 = 0,
         failure: String = "",
         intervalSeconds: UInt64 = 0,
-        attempted: UInt64 = 0
+        attempted: UInt64 = 0,
+        upkeep: BackupUpkeep? = nil
     ) {
         self.data = data
         self.time = time
         self.failure = failure
         self.intervalSeconds = intervalSeconds
         self.attempted = attempted
+        self.upkeep = upkeep
     }
 }
 
@@ -708,6 +737,7 @@ extension VolumeBackup: @unsafe Packed {
         failure = unsafe String(unpacking: raw.failure)
         intervalSeconds = unsafe raw.interval_seconds
         attempted = unsafe raw.attempted
+        upkeep = unsafe BackupUpkeep?(unpacking: raw.upkeep)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeBackup, _ arena: MessageArena) {
@@ -716,6 +746,271 @@ extension VolumeBackup: @unsafe Packed {
         unsafe raw.failure = arena.copy(failure)
         unsafe raw.interval_seconds = intervalSeconds
         unsafe raw.attempted = attempted
+        unsafe raw.upkeep = arena.copy(upkeep)
+    }
+}
+
+/// The state of the restic repository in the target. Times are in seconds since 1970, and failures
+/// are
+/// human-readable.
+package struct BackupUpkeep: WireMessage {
+    /// When the last check began, and why it failed.
+    package var checked: UInt64
+    package var checkFailure: String
+    /// The check reads this one of so many parts of the data, counted from 1. One that failed is
+    /// read again.
+    package var part: UInt32
+    package var parts: UInt32
+    /// When old backups were last to be deleted, and why that failed.
+    package var pruned: UInt64
+    package var pruneFailure: String
+
+    package init() { self.init(checked: 0) }
+
+    package init(
+        checked: UInt64 = 0,
+        checkFailure: String = "",
+        part: UInt32 = 0,
+        parts: UInt32 = 0,
+        pruned: UInt64 = 0,
+        pruneFailure: String = ""
+    ) {
+        self.checked = checked
+        self.checkFailure = checkFailure
+        self.part = part
+        self.parts = parts
+        self.pruned = pruned
+        self.pruneFailure = pruneFailure
+    }
+}
+
+extension BackupUpkeep {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension BackupUpkeep: @unsafe Packed {
+    package static var name: StaticString { "BackupUpkeep" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__BackupUpkeep>) {
+        unsafe martlet__volume__backup_upkeep__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__BackupUpkeep) {
+        self.init()
+        checked = unsafe raw.checked
+        checkFailure = unsafe String(unpacking: raw.check_failure)
+        part = unsafe raw.part
+        parts = unsafe raw.parts
+        pruned = unsafe raw.pruned
+        pruneFailure = unsafe String(unpacking: raw.prune_failure)
+    }
+
+    package func pack(into raw: inout Martlet__Volume__BackupUpkeep, _ arena: MessageArena) {
+        unsafe raw.checked = checked
+        unsafe raw.check_failure = arena.copy(checkFailure)
+        unsafe raw.part = part
+        unsafe raw.parts = parts
+        unsafe raw.pruned = pruned
+        unsafe raw.prune_failure = arena.copy(pruneFailure)
+    }
+}
+
+/// Data that the current copy lacks. It is a problem until an operator accepts it.
+package struct VolumeLoss: WireMessage {
+    package var id: UInt64
+    package var kind: VolumeLossKind
+    package var data: VolumeSet?
+    /// The machine that had the data.
+    package var machine: String
+    /// In nanoseconds since 1970. The writes between these are missing, or the files vanished
+    /// between them.
+    package var since: UInt64
+    package var until: UInt64
+    /// The ID of the VolumeCopy that has the data; 0 if there is none.
+    package var copy: UInt64
+    /// For LOST_WRITES, the machine whose copy has taken over.
+    package var successor: String
+    package var accepted: Bool
+
+    package init() { self.init(id: 0) }
+
+    package init(
+        id: UInt64 = 0,
+        kind: VolumeLossKind = VolumeLossKind(rawValue: 0),
+        data: VolumeSet? = nil,
+        machine: String = "",
+        since: UInt64 = 0,
+        until: UInt64 = 0,
+        copy: UInt64 = 0,
+        successor: String = "",
+        accepted: Bool = false
+    ) {
+        self.id = id
+        self.kind = kind
+        self.data = data
+        self.machine = machine
+        self.since = since
+        self.until = until
+        self.copy = copy
+        self.successor = successor
+        self.accepted = accepted
+    }
+}
+
+extension VolumeLoss {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeLoss: @unsafe Packed {
+    package static var name: StaticString { "VolumeLoss" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeLoss>) {
+        unsafe martlet__volume__volume_loss__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__VolumeLoss) {
+        self.init()
+        id = unsafe raw.id
+        kind = unsafe VolumeLossKind(rawValue: Int32(bitPattern: raw.kind.rawValue))
+        data = unsafe VolumeSet?(unpacking: raw.data)
+        machine = unsafe String(unpacking: raw.machine)
+        since = unsafe raw.since
+        until = unsafe raw.until
+        copy = unsafe raw.copy
+        successor = unsafe String(unpacking: raw.successor)
+        accepted = unsafe raw.accepted != 0
+    }
+
+    package func pack(into raw: inout Martlet__Volume__VolumeLoss, _ arena: MessageArena) {
+        unsafe raw.id = id
+        unsafe raw.kind = .init(rawValue: UInt32(bitPattern: kind.rawValue))
+        unsafe raw.data = arena.copy(data)
+        unsafe raw.machine = arena.copy(machine)
+        unsafe raw.since = since
+        unsafe raw.until = until
+        unsafe raw.copy = copy
+        unsafe raw.successor = arena.copy(successor)
+        unsafe raw.accepted = accepted ? 1 : 0
+    }
+}
+
+/// A machine has found none of a volume's earlier files. The times are in nanoseconds since 1970.
+package struct VolumeFreshStart: WireMessage {
+    package var volume: VolumeName?
+    /// When some were last seen, and when none was.
+    package var lastIntact: UInt64
+    package var beganAgain: UInt64
+
+    package init() { self.init(volume: nil) }
+
+    package init(volume: VolumeName? = nil, lastIntact: UInt64 = 0, beganAgain: UInt64 = 0) {
+        self.volume = volume
+        self.lastIntact = lastIntact
+        self.beganAgain = beganAgain
+    }
+}
+
+extension VolumeFreshStart {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeFreshStart: @unsafe Packed {
+    package static var name: StaticString { "VolumeFreshStart" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeFreshStart>) {
+        unsafe martlet__volume__volume_fresh_start__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__VolumeFreshStart) {
+        self.init()
+        volume = unsafe VolumeName?(unpacking: raw.volume)
+        lastIntact = unsafe raw.last_intact
+        beganAgain = unsafe raw.began_again
+    }
+
+    package func pack(into raw: inout Martlet__Volume__VolumeFreshStart, _ arena: MessageArena) {
+        unsafe raw.volume = arena.copy(volume)
+        unsafe raw.last_intact = lastIntact
+        unsafe raw.began_again = beganAgain
+    }
+}
+
+/// What a machine remembers of a volume's files, in the file `census` beside the volume's copies.
+package struct VolumeCensus: WireMessage {
+    /// When it was taken, in nanoseconds since 1970.
+    package var time: UInt64
+    /// The latest birth time among the files that it has seen.
+    package var newestBirth: UInt64
+    /// Some file has had content.
+    package var hasData: Bool
+    /// The hashes of the files' paths, in hex; empty if there are many.
+    package var files: [String]
+    package var freshStart: VolumeFreshStart?
+
+    package init() { self.init(time: 0) }
+
+    package init(
+        time: UInt64 = 0,
+        newestBirth: UInt64 = 0,
+        hasData: Bool = false,
+        files: [String] = [],
+        freshStart: VolumeFreshStart? = nil
+    ) {
+        self.time = time
+        self.newestBirth = newestBirth
+        self.hasData = hasData
+        self.files = files
+        self.freshStart = freshStart
+    }
+}
+
+extension VolumeCensus {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeCensus: @unsafe Packed {
+    package static var name: StaticString { "VolumeCensus" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeCensus>) {
+        unsafe martlet__volume__volume_census__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__VolumeCensus) {
+        self.init()
+        time = unsafe raw.time
+        newestBirth = unsafe raw.newest_birth
+        hasData = unsafe raw.has_data != 0
+        files = unsafe Array(unpacking: raw.files, raw.n_files)
+        freshStart = unsafe VolumeFreshStart?(unpacking: raw.fresh_start)
+    }
+
+    package func pack(into raw: inout Martlet__Volume__VolumeCensus, _ arena: MessageArena) {
+        unsafe raw.time = time
+        unsafe raw.newest_birth = newestBirth
+        unsafe raw.has_data = hasData ? 1 : 0
+        unsafe raw.n_files = files.count
+        unsafe raw.files = arena.copy(files)
+        unsafe raw.fresh_start = arena.copy(freshStart)
     }
 }
 
@@ -790,6 +1085,11 @@ package struct VolumeTask: WireMessage {
     package var lastFrozenAt: UInt64
     /// For INSTALL, the ID for what is set aside.
     package var aside: UInt64
+    /// For an archive that is unpacked, "UID:GID" of all its files; empty to keep their owners.
+    package var owner: String
+    /// For an archive that is unpacked: if the volume's owner owns none of its files, it gets them
+    /// all.
+    package var adaptsOwner: Bool
 
     package init() { self.init(name: "") }
 
@@ -812,7 +1112,9 @@ package struct VolumeTask: WireMessage {
         keepsSpare: Bool = false,
         mustExist: Bool = false,
         lastFrozenAt: UInt64 = 0,
-        aside: UInt64 = 0
+        aside: UInt64 = 0,
+        owner: String = "",
+        adaptsOwner: Bool = false
     ) {
         self.name = name
         self.action = action
@@ -833,6 +1135,8 @@ package struct VolumeTask: WireMessage {
         self.mustExist = mustExist
         self.lastFrozenAt = lastFrozenAt
         self.aside = aside
+        self.owner = owner
+        self.adaptsOwner = adaptsOwner
     }
 }
 
@@ -873,6 +1177,8 @@ extension VolumeTask: @unsafe Packed {
         mustExist = unsafe raw.must_exist != 0
         lastFrozenAt = unsafe raw.last_frozen_at
         aside = unsafe raw.aside
+        owner = unsafe String(unpacking: raw.owner)
+        adaptsOwner = unsafe raw.adapts_owner != 0
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: MessageArena) {
@@ -897,6 +1203,8 @@ extension VolumeTask: @unsafe Packed {
         unsafe raw.must_exist = mustExist ? 1 : 0
         unsafe raw.last_frozen_at = lastFrozenAt
         unsafe raw.aside = aside
+        unsafe raw.owner = arena.copy(owner)
+        unsafe raw.adapts_owner = adaptsOwner ? 1 : 0
     }
 }
 
@@ -904,12 +1212,15 @@ package struct VolumeTasks: WireMessage {
     package var tasks: [VolumeTask]
     /// The tasks of another cluster ID are ignored.
     package var cluster: UInt64
+    /// The images of the units whose standby copies the machine has. It pulls them ahead of time.
+    package var standbyImages: [VolumeImage]
 
     package init() { self.init(tasks: []) }
 
-    package init(tasks: [VolumeTask] = [], cluster: UInt64 = 0) {
+    package init(tasks: [VolumeTask] = [], cluster: UInt64 = 0, standbyImages: [VolumeImage] = []) {
         self.tasks = tasks
         self.cluster = cluster
+        self.standbyImages = standbyImages
     }
 }
 
@@ -933,12 +1244,15 @@ extension VolumeTasks: @unsafe Packed {
         self.init()
         tasks = unsafe Array(unpacking: raw.tasks, raw.n_tasks)
         cluster = unsafe raw.cluster
+        standbyImages = unsafe Array(unpacking: raw.standby_images, raw.n_standby_images)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTasks, _ arena: MessageArena) {
         unsafe raw.n_tasks = tasks.count
         unsafe raw.tasks = arena.copy(tasks)
         unsafe raw.cluster = cluster
+        unsafe raw.n_standby_images = standbyImages.count
+        unsafe raw.standby_images = arena.copy(standbyImages)
     }
 }
 
@@ -954,6 +1268,8 @@ package struct VolumeTaskReport: WireMessage {
     package var setAside: Bool
     /// SEND_FROZEN has found a volume that was made after the last standby copy.
     package var recreated: Bool
+    /// The sending actions look for these after their last pass.
+    package var freshStarts: [VolumeFreshStart]
 
     package init() { self.init(name: "") }
 
@@ -964,7 +1280,8 @@ package struct VolumeTaskReport: WireMessage {
         permanent: Bool = false,
         progress: VolumeProgress? = nil,
         setAside: Bool = false,
-        recreated: Bool = false
+        recreated: Bool = false,
+        freshStarts: [VolumeFreshStart] = []
     ) {
         self.name = name
         self.done = done
@@ -973,6 +1290,7 @@ package struct VolumeTaskReport: WireMessage {
         self.progress = progress
         self.setAside = setAside
         self.recreated = recreated
+        self.freshStarts = freshStarts
     }
 }
 
@@ -1001,6 +1319,7 @@ extension VolumeTaskReport: @unsafe Packed {
         progress = unsafe VolumeProgress?(unpacking: raw.progress)
         setAside = unsafe raw.set_aside != 0
         recreated = unsafe raw.recreated != 0
+        freshStarts = unsafe Array(unpacking: raw.fresh_starts, raw.n_fresh_starts)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: MessageArena) {
@@ -1011,16 +1330,22 @@ extension VolumeTaskReport: @unsafe Packed {
         unsafe raw.progress = arena.copy(progress)
         unsafe raw.set_aside = setAside ? 1 : 0
         unsafe raw.recreated = recreated ? 1 : 0
+        unsafe raw.n_fresh_starts = freshStarts.count
+        unsafe raw.fresh_starts = arena.copy(freshStarts)
     }
 }
 
 package struct VolumeTaskReports: WireMessage {
     package var reports: [VolumeTaskReport]
+    /// The machine has gone down for a reboot. This record has no lease, and is deleted on its
+    /// return.
+    package var rebooting: Bool
 
     package init() { self.init(reports: []) }
 
-    package init(reports: [VolumeTaskReport] = []) {
+    package init(reports: [VolumeTaskReport] = [], rebooting: Bool = false) {
         self.reports = reports
+        self.rebooting = rebooting
     }
 }
 
@@ -1043,10 +1368,12 @@ extension VolumeTaskReports: @unsafe Packed {
     package init(unpacking raw: Martlet__Volume__VolumeTaskReports) {
         self.init()
         reports = unsafe Array(unpacking: raw.reports, raw.n_reports)
+        rebooting = unsafe raw.rebooting != 0
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTaskReports, _ arena: MessageArena) {
         unsafe raw.n_reports = reports.count
         unsafe raw.reports = arena.copy(reports)
+        unsafe raw.rebooting = rebooting ? 1 : 0
     }
 }

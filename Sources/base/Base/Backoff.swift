@@ -1,5 +1,3 @@
-package import Base
-
 /// Pauses between attempts: each up to twice as long as the one before, and each drawn from the
 /// upper half of that, so that many who lost the same server do not come back at the same moment.
 package struct Backoff: Equatable, Sendable {
