@@ -12,8 +12,8 @@ from application import LEDGER, SINGLETON, await_runs, machines, surviving
 from application_faults import assert_data_is_only_on
 from compose_site import DEPLOYED, DOMAIN, FILE, compose, services, serving
 from nodes import node, rig, until
-from releases import martlet, problem_kinds, sh
-from volume_copies import home, kept_copies, next_standby, rows, states
+from releases import martlet, problem_kinds, query, sh
+from volume_copies import home, kept_copies, next_standby, prune_diverged, rows, states
 
 DATABASE, VOLUME = DEPLOYED.unit("db"), DEPLOYED.volume
 NAME = DEPLOYED.prefix + VOLUME
@@ -69,6 +69,10 @@ def cut_off_database():
         write_off(copied, stopped)
         until("the old copy is set aside", lambda: (old, "diverged") in states(VOLUME) and kept_copies(old, VOLUME))
     assert home(VOLUME) == new and node(old, "systemctl", "is-active", DATABASE, check=False).returncode != 0
+    (loss,) = [row for row in query("health")["problems"] if row["kind"] == "writes-lost"]
+    assert any(path in loss["cause"] for path in kept_copies(old, VOLUME)), loss
+    martlet(*loss["command"].split()[1:], "--yes")
+    assert "writes-lost" not in problem_kinds()
 
 
 def lose_all_members():
@@ -86,4 +90,5 @@ def lose_all_members():
         disasters.await_whole(sorted(machines()))
         write_off(copied, stopped)
     assert certificate() == served != "" and martlet("store", "get", "colour").stdout == "red\n"
+    prune_diverged()
     until("the cluster has no problem", lambda: problem_kinds() == set())

@@ -3,7 +3,7 @@
 import subprocess
 
 from nodes import until
-from releases import FOLDER, query, sh
+from releases import FOLDER, martlet, query, sh
 
 VOLUMES = "/var/lib/containers/storage/volumes"
 
@@ -28,6 +28,13 @@ def next_standby(name, after=0):
         "there is a new standby copy", lambda: [row for row in rows(name, "standby") if row["copied"] > after]
     )
     return found[0]
+
+
+def prune_diverged():
+    """Ends the warnings about the copies that a restore has replaced."""
+    for problem in until("it answers", lambda: query("health"))["problems"]:
+        if problem["kind"] == "volume-diverged":
+            martlet(*problem["command"].split()[1:], "--yes", code=None)
 
 
 def kept_copies(machine, name):

@@ -88,6 +88,41 @@ def setup():
     FILES = listing("n2")
 
 
+def test_an_external_volume_is_made_filled_emptied_and_removed():
+    # Like Redis, it replaces its only file by a rename.
+    script = "trap exit TERM; cd /data; (cat count; echo x) >new; mv new count; sleep 999 & wait"
+    service = {"image": PROBE, "user": "1000", "command": ["sh", "-c", script], "volumes": ["kept:/data"]}
+    project = {"name": "till", "services": {"app": service}, "volumes": {"kept": {"external": True}}}
+    up = ("compose", "up", "-f", save("till.yaml", json.dumps(project)))
+    count, archive = f"{VOLUMES}/kept/_data/count", FOLDER / "count.tar"
+    with tarfile.open(archive, "w") as tar:
+        tar.add(FOLDER, ".", recursive=False)
+        tar.add(save("count", "first\n"), "count")
+
+    def await_count(*words):
+        until(f"it has {words}", lambda: tuple(sh("n3", f"cat {count} || :").split()) == words)
+
+    assert "'martlet volume create till:kept'" in martlet(*up, code=1).stderr
+    assert [query("volume", "create", "spare")["created"] for _ in range(2)] == [True, False]
+    martlet("volume", "import", "kept", archive, "--machine", "n3", "--owner", "1000")
+    martlet(*up)
+    await_count("first", "x")
+    martlet("volume", "import", "till:kept", archive, "--yes")
+    martlet("unit", "restart", "till:app")
+    await_count("first", "x", "x")
+    assert sh("n3", f"stat -c %u {VOLUMES}/kept/_data") == "1000" and "volume-began-again" not in problems()
+    sh("n3", f"rm {count}; systemctl restart till:app")
+    await_count("x")
+    assert until("the loss is reported", lambda: problems().get("volume-began-again"))["subject"] == "till:kept"
+    martlet("volume", "prune", "till:kept", "--yes")
+    assert not {"volume-began-again", "volume-diverged"} & set(problems())
+    assert "'till:app.service' names it" in martlet("volume", "rm", "till:kept", "--yes", code=1).stderr
+    martlet("compose", "down", "-p", "till")
+    for name in ("till:kept", "spare"):
+        martlet("volume", "rm", name, "--yes")
+    assert rows("kept") == rows("spare") == [] and sh("n3", "podman volume ls --quiet") == ""
+
+
 def test_a_target_without_space_leaves_the_unit_running():
     process = sh("n2", "systemctl show -p MainPID notes")
     with small_disk("n3"):
@@ -145,6 +180,7 @@ def test_an_export_is_imported_and_a_bad_archive_is_not():
     assert states("notes") == [("n3", "current")]
     martlet("volume", "import", "notes", archive, "--yes", "--trust")
     assert listing("n3") == FILES and states("notes") == [("n3", "current"), ("n3", "diverged")]
+    assert "volume-diverged" in problems()
     martlet("volume", "prune", "notes", "--yes")
     until("nothing else is left", lambda: not sh("n3", f"ls {VOLUMES}/.martlet-copies/notes"))
 
@@ -230,6 +266,8 @@ def test_a_promotion_asks_and_the_old_copy_is_set_aside():
     rig("heal", "n3", "n1")
     until("its copy is set aside", lambda: kept_copies("n3", "notes") and not sh("n3", "podman volume ls --quiet"))
     assert lines("n3", kept_copies("n3", "notes")[0]) == last and ("n3", "diverged") in states("notes")
+    assert kept_copies("n3", "notes")[0] in problems()["writes-lost"]["cause"]
+    assert "volume-began-again" not in problems()
 
 
 @slow

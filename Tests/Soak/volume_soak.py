@@ -13,7 +13,7 @@ from compose_site import SHOP, await_rows, get, serving
 from data_faults import NAME, VOLUME, add_standby, certificate
 from image_nodes import main, node, rig, until
 from releases import FOLDER, bundle, martlet, problem_kinds, sh
-from volume_copies import VOLUMES, home, kept_copies, next_standby, rows, states
+from volume_copies import VOLUMES, home, kept_copies, next_standby, prune_diverged, rows, states
 
 NODES = ["n1", "n2", "n3", "n4"]
 SEED = int(os.environ.get("MARTLET_SOAK_SEED") or time.time())
@@ -123,6 +123,7 @@ def test_the_site_returns_from_the_bucket_after_all_machines_are_destroyed():
     disasters.erase_and_start("n4")
     disasters.await_whole(NODES)
     await_rows(machines().values())
+    prune_diverged()
     until("the cluster is healthy", lambda: problem_kinds() == set())
 
 

@@ -1,6 +1,7 @@
 import Base
 import ClusterModel
 import Problems
+import Records
 import VolumeControl
 import Volumes
 import Wire
@@ -15,6 +16,8 @@ final class Bench {
     var isHealthy = true
     /// The machine on which the unit fails in any case.
     var broken: String?
+    /// What the sending tasks report.
+    var freshStarts: [VolumeFreshStart] = []
     private var work = VolumeWork()
     private var controller = VolumeController()
     private var now = Instant.zero + .seconds(1_000_000)
@@ -41,6 +44,15 @@ final class Bench {
     }
 
     func apply(_ record: ClusterRecord) { view.apply(record) }
+
+    var losses: [Problem] { view.problems(at: now).filter(\.kind.isDataLoss) }
+    var time: UInt64 { now.nanoseconds }
+
+    func commit(_ writes: [GuardedWrite]) {
+        for case .put(let put)? in writes.map(\.operation?.operation) {
+            view.apply(put.key, put.value)
+        }
+    }
 
     func boot(_ name: String, zone: String = "a") {
         let volumes = name == "m1" ? [VolumeUsage(name: "db", kind: .stateDirectory)] : []
@@ -90,7 +102,8 @@ final class Bench {
         let reports = (list?.tasks ?? []).map {
             VolumeTaskReport(
                 name: $0.name, done: $0.action != failing,
-                failure: $0.action == failing ? "no space" : "", permanent: isPermanent)
+                failure: $0.action == failing ? "no space" : "", permanent: isPermanent,
+                freshStarts: freshStarts)
         }
         work.apply(
             KeyValue(key: SystemKeys.volumeReports + machine),
@@ -102,6 +115,7 @@ final class Bench {
         for name in ["m1", "m2", "m3"] {
             let runs = view.volumes!.contains {
                 $0.machine == name && !$0.abandoned && $0.movingTo.isEmpty
+                    && $0.unit == "db.service"
             }
             let report = UnitReport(
                 active: isHealthy && name != broken ? "active" : "failed", hash: desired.hash)

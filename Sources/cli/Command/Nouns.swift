@@ -95,7 +95,8 @@ package struct VolumeNoun: ParsableCommand {
         noun(
             "volume", "List, move, back up and restore the data of units.",
             [
-                VolumeListVerb.self, VolumeMoveVerb.self, VolumePromoteVerb.self,
+                VolumeListVerb.self, VolumeCreateVerb.self, VolumeRemoveVerb.self,
+                VolumeMoveVerb.self, VolumePromoteVerb.self,
                 VolumeCancelVerb.self,
                 VolumeExportVerb.self, VolumeImportVerb.self, VolumeBackupVerb.self,
                 VolumeRestoreVerb.self,

@@ -18,4 +18,6 @@ enum Limits {
     static let verifyMessages = 20
     /// How long systemd may take to look at a unit.
     static let verify = Instant.Span.seconds(30)
+    /// The pause between two checks of whether a volume has been deleted.
+    static let volumeRemovalInterval = Instant.Span.seconds(1)
 }

@@ -114,7 +114,7 @@ extension Placement {
         guard let copy = volumeTable.copy(of: volume, on: machine.name) else { return nil }
         let current = copy.current.filter { $0.isOn(machine) }
         if current.contains(where: { $0.unit == name }) { return nil }
-        if current.contains(where: { $0.unit.namespace != name.namespace }) {
+        if current.contains(where: { !$0.admits(name) }) {
             return .foreignVolume
         }
         if copy.abandoned.contains(where: { $0.isOn(machine) }) {

@@ -13,6 +13,8 @@ package struct VolumeBinding: Equatable, Sendable {
     package var movingTo = ""
     /// That hold has ended, and the unit may return even to a cordoned machine.
     package var resumes = false
+    /// No unit has had the volume yet, and one of any namespace may take it.
+    package var isUnclaimed = false
 
     package init(
         _ unit: UnitName, _ volume: UnitVolume, on machine: String, machineID: String = "",
@@ -30,6 +32,8 @@ package struct VolumeBinding: Equatable, Sendable {
         "martlet volume abandon \(volume.fullName(in: String(unit.namespace ?? "")))"
             + (unit.template == nil || volume.kind == .sticky ? "" : " --machine \(machine)")
     }
+
+    func admits(_ other: UnitName) -> Bool { isUnclaimed || unit.namespace == other.namespace }
 
     /// False for a machine that was installed again under the same name.
     func isOn(_ machine: Machine) -> Bool {
@@ -53,7 +57,7 @@ struct VolumeTable: Equatable, Sendable {
         /// The instances of a template each keep their own copy, and other units share theirs.
         func isShared(with unit: UnitName) -> Bool {
             let template = unit.template
-            return abandoned.isEmpty && current.first?.unit.namespace == unit.namespace
+            return abandoned.isEmpty && current.allSatisfy { $0.admits(unit) }
                 && !current.isEmpty
                 && (template == nil || !current.contains { $0.unit.template == template })
         }

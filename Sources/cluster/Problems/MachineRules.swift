@@ -162,11 +162,12 @@ extension ClusterView {
                 (copy.namespace.isEmpty || copy.volume.kind == .sticky ? "" : copy.namespace + ":")
                 + copy.volume.name
             let isNeeded = copy.units.contains { desiredState(of: $0)?.target == .launched }
+            let users = copy.users.isEmpty ? "no unit" : copy.users.joined(separator: ", ")
             let state = machines[copy.machine] == nil ? "is offline" : "was installed again"
             let problem = Problem(
                 "volume/\(copy.machine)/\(name)", .volumeLost, isNeeded ? .error : .warning,
                 .init(.volume, name),
-                "is on '\(copy.machine)', which \(state); used by \(copy.units.joined(separator: ", "))"
+                "is on '\(copy.machine)', which \(state); used by \(users)"
                     + (isNeeded ? promotionNotice(for: copy.data, &specs) : ""),
                 run: remedy(forLost: copy.data))
             return Finding(problem).excused(if: reboots.machines.contains(copy.machine))

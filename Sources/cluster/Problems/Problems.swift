@@ -32,7 +32,8 @@ extension ClusterView {
         for finding in findings(at: now) {
             if let problem = problem(for: finding, at: now) {
                 problems.append(problem)
-            } else if ![.jobFailed, .backupOverdue].contains(finding.problem.kind) {
+            } else if ![.jobFailed, .backupOverdue, .volumeDiverged].contains(finding.problem.kind)
+            {
                 transitions.append(finding.problem)
             }
         }
@@ -51,7 +52,7 @@ extension ClusterView {
             + jobFindings(at: now) + webhooks
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
-        return all.map { namingRelease(in: $0, at: now) } + releaseFindings(at: now)
+        return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before and has not been

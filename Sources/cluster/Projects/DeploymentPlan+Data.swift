@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import Plans
+internal import Records
 internal import UnitFiles
 internal import Volumes
 internal import Wire
@@ -28,11 +29,32 @@ extension DeploymentPlan {
         }.withoutRepeats
     }
 
+    /// As in Docker, an external volume must exist. A machine that lists only some may have it.
+    func refuseMissingVolumes(of request: DeploymentRequest, _ view: ClusterView)
+        throws(PlanRefusal)
+    {
+        guard view.volumes != nil,
+            !view.machines.values.contains(where: { $0.inventory?.truncated == true })
+        else { return }
+        for (service, entry) in zip(request.services, entries) where entry.action != nil {
+            for name in service.externalVolumes
+            where !view.hasVolume(UnitVolume(.podman, name), in: request.project) {
+                let full = UnitVolume(.podman, name).fullName(in: request.project)
+                throw .failed(
+                    "the external volume '\(name)' of '\(service.name)' does not exist. Run "
+                        + "'martlet volume create \(full)', or 'martlet volume import \(full) FILE'"
+                )
+            }
+        }
+    }
+
     /// Docker would give the service that volume. Here it would get an empty one on another machine.
     func refuseForeignVolumes(in project: String, _ records: [VolumeRecord]) throws(PlanRefusal) {
         for entry in entries where entry.action != nil {
             for volume in entry.volumes(in: entry.wanted) {
-                let owners = records.filter { !$0.abandoned && $0.volume == volume }.map(
+                let owners = records.filter {
+                    !$0.abandoned && !$0.isUnclaimed && $0.volume == volume
+                }.map(
                     \.namespace)
                 guard let owner = owners.first, !owners.contains(project) else { continue }
                 throw .failed(

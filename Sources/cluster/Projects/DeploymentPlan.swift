@@ -73,6 +73,7 @@ package struct DeploymentPlan {
         addOthers(request, judge)
         try findReplaced()
         try refuseForeignVolumes(in: request.project, view.volumes ?? [])
+        try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
         guard !isSettled(judge) else { return }
         record = ProjectRecord(

@@ -21,7 +21,9 @@ package struct ProjectVolumes {
     private static let script = """
         for name; do case $name in /*) rm -rf --one-file-system "$name" ;; \
         *) podman volume exists "$name"; case $? in 0) podman volume rm "$name" ;; 1 | 127) ;; \
-        *) false ;; esac ;; esac || exit; done
+        *) false ;; esac ;; esac || exit; \
+        rm -rf "/var/lib/.martlet-copies/${name##*/}/.census" \
+        "/var/lib/containers/storage/volumes/.martlet-copies/$name/.census"; done
         """
 
     /// Throws if a unit outside the project names one of them.
@@ -68,7 +70,11 @@ package struct ProjectVolumes {
             discarded.role = .discarded
             return GuardedWrite(key: copy.key, operation: .put(copy.key, discarded.encoded))
         }
-        return [own] + copies
+        let losses = view.volumeTransfers.losses.filter { loss in
+            loss.contents.namespace == keys.project
+                && records.contains { machines.contains($0.machine) && loss.contents.contains($0) }
+        }
+        return [own] + copies + view.accepting(losses)
             + records.filter { machines.contains($0.machine) }.map {
                 GuardedWrite(key: $0.key, operation: .delete($0.key))
             }

@@ -11,6 +11,7 @@ extension VolumeBinding {
             unit, volume, on: record.machine, machineID: record.machineID,
             isAbandoned: record.abandoned)
         (movingTo, resumes) = (record.movingTo, record.resumes)
+        isUnclaimed = record.isUnclaimed
     }
 
     package var record: VolumeRecord {

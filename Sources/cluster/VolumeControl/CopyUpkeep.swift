@@ -8,6 +8,7 @@ struct CopyUpkeep {
     let draft: Draft
 
     func run() {
+        releasePlaceholders()
         for copy in draft.transfers.copies {
             if let machine = draft.view.machines[copy.machine], machine.id != copy.machineID {
                 release(copy)

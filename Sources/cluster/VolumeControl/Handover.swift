@@ -54,6 +54,10 @@ struct Handover {
 
     /// Makes the target's copy the current one.
     func makeCurrent(hasSetAside: Bool) {
+        let replaced =
+            operation.source != operation.target
+            ? operation.id : hasSetAside ? operation.id &+ 1 : 0
+        LossUpkeep(draft: draft).recordPromotion(operation, aside: replaced)
         forgetFailures()
         rebind()
         updateFollowers()

@@ -20,6 +20,14 @@ enum Limits {
     static let lost = Instant.Span.seconds(60)
     /// The same during a planned reboot, and before another machine takes over a standby copy.
     static let away = Instant.Span.seconds(600)
+    /// How long after its machine has gone offline an exclusive unit may still have written.
+    static let fencing = Instant.Span.seconds(10)
+    /// The losses of one kind that are recorded for a volume.
+    static let losses = 16
+    /// The standby copies that are set aside for a volume that keeps beginning again.
+    static let copiesSetAside = 3
+    /// The characters of a new volume's name.
+    static let name = 200
     /// The automatic operations that one machine sends at once.
     static let parallel = 2
     /// The machines on which the placement of a volume's units is rehearsed.

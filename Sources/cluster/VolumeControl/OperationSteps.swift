@@ -226,6 +226,9 @@ struct OperationSteps {
             return draft.enter(
                 .failed, operation, reason: "the data has left '\(operation.target)' again")
         }
+        if operation.contents.units.allSatisfy(VolumeRecord.isPlaceholder) {
+            return draft.enter(.done, operation)
+        }
         let doubt = draft.fault(of: group)?.description ?? "the units have only just started"
         let canGoBack = operation.plannedSwitch?.goesBack == false
         switch draft.verdict(on: group, under: canGoBack ? .plannedSwitch : .move) {

@@ -4,6 +4,8 @@
 /// - `VolumeController` runs on the leading scheduler. Each of its steps is one transaction:
 ///   `OperationSteps` advances the operations, `CopyUpkeep` sets aside and deletes copies,
 ///   `AutomaticOperations` starts what nobody has to ask for, and `TaskLists` tells the machines.
+/// - `LossUpkeep` records lost data, until `VolumePruning` accepts that.
+/// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
 /// - `VolumeWorker` runs on each machine, and orders its tasks.
 /// - `VolumeTargets` says which machines can take a volume.
 ///
@@ -67,6 +69,7 @@ package struct VolumeController {
         }
         basis = (view.volumes, view.desiredStates)
         let draft = Draft(view, groups, work, timers, context)
+        LossUpkeep(draft: draft).run()
         CopyUpkeep(draft: draft).run()
         OperationSteps(draft: draft).run()
         AutomaticOperations(draft: draft).run()

@@ -15,15 +15,14 @@ package struct VolumeRequest {
     package init(_ name: String, namespace: String?, machine: String?, in view: ClusterView)
         throws(RequestError)
     {
-        let halves = name.split(separator: ":", maxSplits: 1).map(String.init)
-        let owner = halves.count == 2 ? halves[0] : namespace ?? ""
+        let address = VolumeAddress(name, namespace: namespace)
         let isNamed = { (record: VolumeRecord) in
-            record.namespace == owner && [halves.last, name].contains(record.name)
+            record.namespace == address.namespace && [address.name, name].contains(record.name)
         }
         let named = view.volumeGroups.filter { $0.records.contains(where: isNamed) }
         guard !named.isEmpty else {
             let known = view.volumeGroups.flatMap(\.records).first {
-                $0.name.hasSuffix(halves.last ?? name)
+                $0.name.hasSuffix(address.name)
             }
             let hint = known?.volume.map {
                 "; did you mean '\($0.fullName(in: known!.namespace))'?"
@@ -36,7 +35,7 @@ package struct VolumeRequest {
             let machines = named.map { "'\($0.machine)'" }.joined(separator: ", ")
             throw .failed("'\(name)' is in use on \(machines). Choose one of them with --machine")
         }
-        guard let volume = chosen[0].data.volumes.first(where: { $0.name == halves.last }) else {
+        guard let volume = chosen[0].data.volumes.first(where: { $0.name == address.name }) else {
             throw .failed("'\(name)' stands for data outside any volume, which cannot be copied")
         }
         (group, self.volume, self.view) = (chosen[0], volume, view)
@@ -225,20 +224,5 @@ extension VolumeOperation {
             kind: kind, data: group.data, source: group.machine, target: target,
             needsLostSource: !group.isOnline(view.machines), sourceID: group.machineID,
             targetID: view.machines[target]?.id ?? "")
-    }
-}
-
-extension ClusterView {
-    /// The copies that `martlet volume prune` deletes. They may have outlived their units.
-    package func copiesToPrune(_ name: String, namespace: String?, on machine: String?)
-        -> [VolumeCopy]
-    {
-        let full = name.contains(":") ? name : namespace.map { "\($0):\(name)" } ?? name
-        return volumeTransfers.copies.filter { copy in
-            [.diverged, .previous].contains(copy.role) && machine ?? copy.machine == copy.machine
-                && copy.contents.volumes.contains {
-                    $0.volume.fullName(in: copy.contents.namespace) == full
-                }
-        }
     }
 }

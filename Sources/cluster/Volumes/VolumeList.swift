@@ -63,7 +63,7 @@ package struct VolumeList: Equatable, Sendable {
                 ("name", .string(volume.name)), ("namespace", .string(namespace)),
                 ("kind", .string(kinds[volume.kind]!)), ("machine", .string(machine)),
                 ("online", .bool(isOnline)), ("state", .string(state.rawValue)),
-                ("units", .array(units.map(JSON.string))), ("size", number(usage?.size) ?? .null),
+                ("units", .array(users.map(JSON.string))), ("size", number(usage?.size) ?? .null),
                 ("modified", number(usage?.modified) ?? .null),
                 ("copied", number(kept.map { $0.time / 1_000_000_000 }) ?? .null),
                 ("pause_ms", number(kept?.progress.map { UInt64($0.pauseMs) }) ?? .null),

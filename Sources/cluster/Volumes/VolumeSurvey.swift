@@ -44,7 +44,8 @@ package struct VolumeSurvey: Equatable, Sendable {
     /// Takes the command's output, and returns the inventory if it is to be published. A folder that
     /// could not be measured keeps its last figures.
     package mutating func record(
-        _ output: String, of folders: [Folder], took duration: Instant.Span
+        _ output: String, of folders: [Folder], took duration: Instant.Span,
+        freshStart: (UnitVolume) -> VolumeFreshStart? = { _ in nil }
     ) -> VolumeInventory? {
         self.duration = duration
         let figures = VolumeSurvey.figures(in: output)
@@ -52,9 +53,11 @@ package struct VolumeSurvey: Equatable, Sendable {
         let volumes = folders.prefix(Limits.inventory).map { folder in
             let old = known[folder.volume]
             let (size, modified) = figures[folder.path] ?? (old?.size ?? 0, old?.modified ?? 0)
+            let start = freshStart(folder.volume)
             return VolumeUsage(
                 name: folder.volume.name, kind: VolumeKind(folder.volume.kind), size: size,
-                modified: modified)
+                modified: modified, beganAgain: start?.beganAgain ?? 0,
+                lastIntact: start?.lastIntact ?? 0)
         }
         let inventory = VolumeInventory(volumes: volumes, truncated: folders.count > volumes.count)
         guard published.map({ inventory.differsNotably(from: $0) }) ?? true else { return nil }
@@ -83,6 +86,7 @@ extension VolumeInventory {
             || zip(volumes, old.volumes).contains { new, old in
                 distance(new.size, old.size) > old.size / Limits.notableSize
                     || distance(new.modified, old.modified) > Limits.notableAge
+                    || new.beganAgain != old.beganAgain
             }
     }
 }

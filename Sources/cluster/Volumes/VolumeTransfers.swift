@@ -10,11 +10,13 @@ package struct VolumeTransfers: Equatable, Sendable {
     private var operationTable = RecordTable<VolumeOperation>()
     private var copyTable = RecordTable<VolumeCopy>()
     private var backupTable = RecordTable<VolumeBackup>()
+    private var lossTable = RecordTable<VolumeLoss>()
 
     /// Each list is sorted by key.
     package var operations: [VolumeOperation] { operationTable.all }
     package var copies: [VolumeCopy] { copyTable.all }
     package var backups: [VolumeBackup] { backupTable.all }
+    package var losses: [VolumeLoss] { lossTable.all }
 
     package init() {}
 
@@ -25,6 +27,7 @@ package struct VolumeTransfers: Equatable, Sendable {
         case "+operation": operationTable.apply(key, value)
         case "+copy": copyTable.apply(key, value)
         case "+backup": backupTable.apply(key, value)
+        case "+loss": lossTable.apply(key, value)
         default: break
         }
     }
@@ -42,6 +45,11 @@ package struct VolumeTransfers: Equatable, Sendable {
 
     package func operations(on data: VolumeSet) -> [VolumeOperation] {
         operationTable.related(to: data)
+    }
+
+    /// Oldest first.
+    package func losses(of data: VolumeSet) -> [VolumeLoss] {
+        lossTable.related(to: data).sorted { $0.until < $1.until }
     }
 
     package func backup(of data: VolumeSet) -> VolumeBackup? {
@@ -99,6 +107,10 @@ extension VolumeCopy: VolumeSetRecord {
 
 extension VolumeBackup: VolumeSetRecord {
     package var key: [UInt8] { key("+backup.\(contents.id)") }
+}
+
+extension VolumeLoss: VolumeSetRecord {
+    package var key: [UInt8] { key("+loss.\(Hex.id(id))") }
 }
 
 extension UnitVolume {

@@ -64,6 +64,7 @@ struct ArchiveReader {
         try tally.check(end: try ArchiveReader.end(in: index))
         try Paths.remove(index)
         if !isTrusted { try TreeScan.walk(data, ArchiveReader.check) }
+        try setOwners(in: data, like: present, isForeign: !tally.hasTrailer)
     }
 
     /// tar only warns of a path that it has made safe.
@@ -135,8 +136,9 @@ struct ArchiveReader {
             count += bytes.count
         }
 
+        var hasTrailer: Bool { last.starts(with: TarFormat.trailerStart) }
+
         func check(end: Int) throws {
-            let hasTrailer = last.starts(with: TarFormat.trailerStart)
             if hasTrailer, last != TarFormat.trailer(hash) {
                 throw VolumeFailure("the archive is damaged: its checksum does not match")
             }

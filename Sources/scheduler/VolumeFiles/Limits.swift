@@ -13,6 +13,10 @@ enum Limits {
     static let quickPass = Instant.Span.seconds(1)
     /// A file that has changed within these seconds may change again without a new timestamp.
     static let settling = 2
+    /// The most files of a volume that an application is thought to replace all at once.
+    static let fewFiles = 64
+    /// How far the timestamps of files may lag behind the clock.
+    static let tick = Instant.Span.milliseconds(20)
     /// A copy leaves this much free, or a tenth of a smaller file system.
     static let reserve: UInt64 = 1 << 30
     /// The seconds for which rsync may hear nothing.

@@ -6,6 +6,7 @@
 /// - `VolumePlace` has a volume's paths, and `CopyStore` the operations on its copies.
 /// - `Sender` makes the passes of one copy, the last in a `Freeze`. `IncomingCopy` takes them.
 /// - `TreeScan` and `Manifest` find the changes that rsync's check of size and time would miss.
+/// - `Census` notices that a volume has lost all its files.
 /// - `Relay` carries rsync's protocol to the other machine's scheduler.
 /// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives.
 ///
@@ -33,6 +34,8 @@ package enum VolumeHelper {
         case stageTrusted = "stage-trusted"
         /// The task has cgroups in place of its units.
         case freeze, thaw
+        /// Prints a report with the volumes' fresh starts.
+        case census
     }
 
     /// The arguments of martlet-scheduler. Other users can see them, so they leave out the secret.
@@ -75,6 +78,9 @@ package enum VolumeHelper {
         case .export: try ArchiveWriter(store: store).write(to: output, acknowledgements: input)
         case .stage, .stageTrusted:
             try ArchiveReader(store: store, isTrusted: verb != .stage).read(input)
+        case .census:
+            let starts = try Census.take(of: task.data?.volumes ?? [])
+            try output.writeAll(VolumeTaskReport(freshStarts: starts).encoded)
         case .run, .connect: break
         }
     }
@@ -85,6 +91,7 @@ package enum VolumeHelper {
         var report = VolumeTaskReport(name: task.name)
         do {
             let store = try CopyStore(task)
+            let all = try (task.data?.volumes ?? []).map { try VolumePlace($0) }
             switch task.action {
             case .receive: try store.prepare()
             case .send, .sendFrozen, .sendStopped:
@@ -94,9 +101,10 @@ package enum VolumeHelper {
                         VolumeTaskReport(name: task.name, progress: $0).encoded, to: output)
                 }
                 report.recreated = try copy.isRecreated()
-            case .install: report.setAside = try store.install()
-            case .uninstall: try store.uninstall()
-            case .retire: try store.retire()
+                report.freshStarts = try Census.take(of: task.data?.volumes ?? [])
+            case .install: report.setAside = try Census.forgetting(all, store.install)
+            case .uninstall: try Census.forgetting(all, store.uninstall)
+            case .retire: try Census.forgetting(all, store.retire)
             case .discard: try store.discard()
             case .unrecognized: throw VolumeFailure("the task is of a later release")
             }

@@ -33,9 +33,8 @@ package struct VolumePlace {
             throw VolumeFailure(
                 "the \(name.volume) cannot be copied: its name is reserved, or has a specifier")
         }
-        let home = name.isStateDirectory ? root : root + "/containers/storage/volumes"
-        (self.name, self.root, entry) = (name, root, "\(home)/\(name.name)")
-        folder = "\(home)/.martlet-copies/\(name.fileName)"
+        (self.name, self.root, entry) = (name, root, "\(name.home(below: root))/\(name.name)")
+        folder = name.copiesFolder(below: root)
     }
 
     var incoming: String { folder + "/incoming" }
@@ -121,13 +120,5 @@ package struct VolumePlace {
         guard try Paths.exists(entry), FileStamp(of: data) == nil else { return }
         guard !name.isStateDirectory else { return try SmallFile.remove(entry) }
         _ = try podman("volume", "rm", "--force", name.name)
-    }
-}
-
-extension VolumeName {
-    /// A name for files that needs no quoting, and is different for each volume.
-    package var fileName: String {
-        let plain = name.filter { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-        return plain == name ? name : "\(plain.prefix(200))+\(Hex.id(Hash64.of(Array(name.utf8))))"
     }
 }

@@ -60,14 +60,16 @@ extension VolumeClient {
     }
 
     /// Unpacks the archives on the operation's target, and returns it with that copy. `next` returns no
-    /// bytes at the end of the volume's archive.
+    /// bytes at the end of the volume's archive. `owner` is that of an import, and may be empty; see `VolumeTask`.
     package func stage(
-        _ draft: VolumeOperation, isTrusted: Bool,
+        _ draft: VolumeOperation, isTrusted: Bool, owner: String? = nil,
         next: (VolumeName) throws(CommandError) -> [UInt8]
     ) throws(CommandError) -> VolumeOperation {
         var (operation, sent) = (draft, Int64(0))
         operation.copy = Loop.wallClock.nanoseconds
-        let task = VolumeTask(data: operation.data, copy: operation.copy)
+        let task = VolumeTask(
+            data: operation.data, copy: operation.copy, owner: owner ?? "",
+            adaptsOwner: owner != nil)
         let call = try start(isTrusted ? .stageTrusted : .stage, task, on: operation.target)
         let bar = ProgressReporter(session, "unpacking", unit: .bytes) { (sent, nil, 0) }
         defer { bar.end() }

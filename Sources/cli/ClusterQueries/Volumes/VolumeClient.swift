@@ -5,7 +5,7 @@ package import ClusterModel
 internal import ClusterOperations
 package import CommandBase
 internal import EventLoop
-internal import Records
+package import Records
 package import VolumeControl
 internal import Volumes
 package import Wire
@@ -51,7 +51,8 @@ package struct VolumeClient {
     }
 
     /// `what` describes it in the timeline. One that has an ID is stored already.
-    package func submit(_ draft: VolumeOperation, as what: String) throws(CommandError)
+    package func submit(_ draft: VolumeOperation, as what: String, with others: [GuardedWrite] = [])
+        throws(CommandError)
         -> VolumeOperation
     {
         guard draft.id == 0 else { return draft }
@@ -61,9 +62,12 @@ package struct VolumeClient {
         operation.cluster = try session.client().clusterID ?? 0
         let write = GuardedWrite(
             key: operation.key, revision: 0, operation: .put(operation.key, operation.encoded))
-        _ = try session.commit(what.printable, [write])
+        guard try session.commit(what.printable, [write] + others) || others.isEmpty else {
+            throw .failed("the volume's records have just changed, and nothing was done. Try again")
+        }
         session.recordRequest(
-            what.printable, machine: "", units: operation.contents.units, at: time)
+            what.printable, machine: "",
+            units: operation.contents.units.filter { !VolumeRecord.isPlaceholder($0) }, at: time)
         return operation
     }
 
@@ -130,14 +134,17 @@ package struct VolumeClient {
     ) throws(CommandError) {
         let operation = try submit(draft, as: what)
         if waits { try complete(operation, what) }
+        let begun = "began to \(what); 'martlet volume list' shows the progress"
+        report(operation, waits ? done : begun, isDone: waits)
+    }
+
+    package func report(_ operation: VolumeOperation, _ text: String, isDone: Bool = true) {
         session.print(
             JSON([
                 "volumes": .strings(operation.contents.volumes.map(\.name)),
                 "from": .string(operation.source),
-                "to": .string(operation.target), "done": .bool(waits),
-            ]),
-            or: (waits ? done : "began to \(what); 'martlet volume list' shows the progress")
-                .printable)
+                "to": .string(operation.target), "done": .bool(isDone),
+            ]), or: text.printable)
     }
 }
 

@@ -85,11 +85,12 @@ package struct VolumeImportVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "import", "Replace a volume's content with that of a tar archive.",
+            "import", "Make a volume from a tar archive, or replace its content.",
             more: """
                 The archive is unpacked and checked beside the volume. Only then do the units restart \
-                on it, and what they had is set aside as 'diverged'. To fill a new volume, run \
-                'martlet unit load' first. Needs the permission for 'martlet machine shell'.
+                on it, and what they had is set aside as 'diverged'. A volume that does not exist is \
+                made as by 'martlet volume create', on the machine of --machine if that is given. \
+                Needs the permission for 'martlet machine shell'.
                 """)
     }
 
@@ -98,18 +99,30 @@ package struct VolumeImportVerb: Verb {
         String?
     @Flag(help: "Accept devices, and symbolic links that lead out of the volume.") package
         var trust = false
+    @Option(
+        help: ArgumentHelp(
+            "Give all files to this user. Default: the volume's present owner, if that is not root "
+                + "and owns none of them.", valueName: "uid[:gid]"))
+    package var owner: String?
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
 
     package init() {}
 
-    package func perform(_ session: CommandContext) throws(CommandError) {
-        let path = file == "-" ? nil : file
-        guard path != nil || !session.terminal.inputIsTerminal else {
-            throw .usage("name an archive, or pipe one in")
+    package func validate() throws {
+        let parts = owner?.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+        guard (parts ?? []).allSatisfy({ UInt32($0) != nil }) else {
+            throw ValidationError("--owner takes numbers, such as '1000' or '1000:1000'")
         }
-        let input = try path.map(Descriptor.openToRead) ?? session.terminal.input
+    }
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let next = try openArchive(session)
         let client = try VolumeClient(session, for: volume.name)
+        let address = VolumeAddress(volume.name, namespace: session.namespace)
+        guard !address.isNew(in: client.view) else {
+            return try create(address, next, client, session)
+        }
         let request = try client.request(volume.name, on: volume.machine)
         let draft = try CommandError.mapping(request.restore([request.volume], verb: "import into"))
         let names = draft.contents.names
@@ -117,9 +130,35 @@ package struct VolumeImportVerb: Verb {
         try session.confirm(
             yes,
             "replace the content of \(names), and restart its units on '\(draft.target)'".printable)
+        try client.carryOut(
+            try client.stage(draft, isTrusted: trust, owner: owner ?? "", next: next),
+            "import an archive into \(names)",
+            done: "imported the archive into \(names) on '\(draft.target)'")
+    }
+
+    private typealias Source = (VolumeName) throws(CommandError) -> [UInt8]
+
+    private func create(
+        _ address: VolumeAddress, _ next: Source, _ client: VolumeClient, _ session: CommandContext
+    ) throws(CommandError) {
+        let creation = try VolumeCreation(address, on: volume.machine, client.view, session)
+        if let home = address.home(in: client.view) {
+            try session.confirm(yes, "replace the content of '\(address)' on '\(home)'".printable)
+        }
+        try client.create(creation, owner: owner ?? "", isTrusted: trust, next: next)
+        client.report(
+            creation.operation, "created '\(address)' on '\(creation.machine)' from the archive")
+    }
+
+    private func openArchive(_ session: CommandContext) throws(CommandError) -> Source {
+        let path = file == "-" ? nil : file
+        guard path != nil || !session.terminal.inputIsTerminal else {
+            throw .usage("name an archive, or pipe one in")
+        }
+        let input = try path.map(Descriptor.openToRead) ?? session.terminal.input
         let blocking = BlockingCalls(session)
         var isEmpty = true
-        let operation = try client.stage(draft, isTrusted: trust) { _ throws(CommandError) in
+        return { _ throws(CommandError) in
             switch try blocking.run({ Descriptor.read(from: input, limit: 1 << 20) }) {
             case .failure(let reason): throw .failed("cannot read the archive: \(reason.message)")
             case .success(let bytes):
@@ -129,8 +168,5 @@ package struct VolumeImportVerb: Verb {
                 return bytes
             }
         }
-        try client.carryOut(
-            operation, "import an archive into \(names)",
-            done: "imported the archive into \(names) on '\(draft.target)'")
     }
 }

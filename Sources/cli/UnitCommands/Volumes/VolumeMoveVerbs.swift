@@ -3,6 +3,7 @@ internal import Base
 internal import ClusterModel
 package import ClusterQueries
 package import CommandBase
+internal import EventLoop
 internal import Records
 internal import UnitFiles
 internal import VolumeControl
@@ -140,11 +141,12 @@ package struct VolumePruneVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "prune", "Delete the copies of a volume that were set aside.",
+            "prune", "Delete the copies of a volume that were set aside, and accept its losses.",
             more: """
                 These are what a promotion, an import or a restore has replaced, and what a move has \
                 left behind. The current copy and the standby copy stay. A machine that is offline \
-                deletes its copies when it returns.
+                deletes its copies when it returns. This ends the warnings about the volume's lost \
+                data, and its old backups expire again.
                 """)
     }
 
@@ -157,28 +159,21 @@ package struct VolumePruneVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try VolumeClient(session, for: name).view
-        var copies = view.copiesToPrune(name, namespace: session.namespace, on: machine)
-        guard !copies.isEmpty else {
+        let pruning = VolumePruning(
+            VolumeAddress(name, namespace: session.namespace), on: machine, in: view)
+        guard !pruning.writes.isEmpty else {
             if machine == nil { _ = try VolumeClient(session, for: name).request(name, on: nil) }
             throw .failed(
                 "no copy of '\(name.printable)' has been set aside. Try 'martlet volume list'")
         }
-        let list = copies.map {
-            "the copy of \($0.contents.names) on '\($0.machine)' from \(UTC.text(seconds: $0.time / 1_000_000_000))"
-        }.joined(separator: ", ").printable
-        try session.confirm(yes, "delete \(list)")
-        for index in copies.indices { copies[index].role = .discarded }
-        guard try session.commit("delete the copies", copies.map { view.write($0) }) else {
+        let (what, time) = (pruning.summary("delete", "accept").printable, Loop.wallClock)
+        try session.confirm(yes, what)
+        guard try session.commit("delete the copies", pruning.writes) else {
             throw .failed("the copies have just changed, and nothing was done. Try again")
         }
-        session.print(.strings(copies.map(\.machine)), or: "deleting \(list)")
-    }
-}
-
-extension ClusterView {
-    fileprivate func write(_ record: some VolumeSetRecord) -> GuardedWrite {
-        GuardedWrite(
-            key: record.key, revision: volumeRevisions[record.key],
-            operation: .put(record.key, record.encoded))
+        session.recordRequest(what, machine: "", units: [], at: time)
+        session.print(
+            .strings(pruning.copies.map(\.machine)),
+            or: pruning.summary("deleting", "accepted").printable)
     }
 }

@@ -50,7 +50,7 @@ package struct VolumeListVerb: Verb {
                         ?? (copy.isMissing && copy.operation?.phase != .starting
                             ? "not found" : "-"),
                     copy.state.rawValue,
-                    copy.units.isEmpty ? "-" : copy.units.joined(separator: ", "),
+                    copy.users.isEmpty ? "-" : copy.users.joined(separator: ", "),
                 ] + (hasNotes ? [copy.note] : []))
         }
         session.print(

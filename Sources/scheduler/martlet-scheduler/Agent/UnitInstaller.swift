@@ -15,6 +15,7 @@ struct UnitInstaller {
     /// systemd's directory of transient units.
     private let transient: String
     private let hostUnitDirectories: [String]
+    private let isUser: Bool
     let containers: ContainerFiles
 
     static let maximumFileSize = 2 * UnitFiles.Limits.file
@@ -22,6 +23,7 @@ struct UnitInstaller {
     init(_ options: Options) throws(SmallFile.Fault) {
         stateDirectory = options.data
         units = options.units
+        isUser = options.owner == .user
         let above = options.units.split(separator: "/").dropLast().joined(separator: "/")
         let runtime = (options.units.hasPrefix("/") ? "/" : "") + above
         runtimeDirectory = runtime + "/martlet"
@@ -103,6 +105,7 @@ struct UnitInstaller {
             if !shadows, try !link.create(in: units) { refused.append(link.path) }
         }
         try writeCredentials(of: name, UnitSpec(text, of: UnitName(name)).secretMounts)
+        if !isUser { try CensusUnit(for: name, in: units).install(text) }
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
         }
@@ -137,6 +140,7 @@ struct UnitInstaller {
     func remove(_ name: String) throws(SmallFile.Fault) {
         try removeLinks(of: name)
         try containers.remove(name)
+        try CensusUnit(for: name, in: units).remove()
         if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
         for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
             try SmallFile.remove(path)

@@ -3,6 +3,7 @@ import Daemon
 import EventLoop
 import SystemdBus
 import UnitFiles
+import VolumeFiles
 import Volumes
 import Wire
 
@@ -80,9 +81,12 @@ final class VolumeSampler {
             "--property=SuccessExitStatus=1", "--property=IOSchedulingClass=idle",
             "--property=RuntimeMaxSec=\(VolumeSampler.timeoutSeconds)",
         ]
+        let census = CensusUnit.command(for: Array(volumes.values.joined())).map {
+            ["sh", "-c", "\($0) >/dev/null 2>&1; exec \"$@\"", "sh"]
+        }
         isMeasuring = true
         Subprocess.start(
-            (isUser ? [] : transient) + VolumeSurvey.command(for: folders),
+            (isUser ? [] : transient + (census ?? [])) + VolumeSurvey.command(for: folders),
             timeout: .seconds(VolumeSampler.timeoutSeconds), on: loop
         ) { [weak self, start = loop.now] in self?.finish($0.output, of: folders, since: start) }
     }
@@ -90,9 +94,11 @@ final class VolumeSampler {
     private func finish(_ output: String, of folders: [VolumeSurvey.Folder], since start: Instant) {
         guard timer != nil else { return }
         isMeasuring = false
-        if let inventory = survey.record(output, of: folders, took: loop.now.since(start)) {
-            publish(inventory)
+        let inventory = survey.record(output, of: folders, took: loop.now.since(start)) {
+            [stateFolder] in
+            VolumeName($0).flatMap { try? Census(VolumePlace($0, root: stateFolder)).freshStart }
         }
+        inventory.map(publish)
         scheduleNext()
     }
 

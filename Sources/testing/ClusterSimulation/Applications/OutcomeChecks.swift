@@ -104,7 +104,9 @@ final class OutcomeChecks {
     private func checkHealth(of role: Role) {
         guard outage(of: role) > Limits.evident else { return }
         let (problems, transitions) = trial.surveyedView.assessment(at: world.wall)
-        let listed = problems + (outage(of: role) > Limits.plannedOutage ? [] : transitions)
+        let listed =
+            problems.filter { !$0.kind.isDataLoss }
+            + (outage(of: role) > Limits.plannedOutage ? [] : transitions)
         guard !listed.contains(where: { [.unit, .service, .volume].contains($0.subject.kind) })
         else { return }
         world.fail("the application is called healthy, and '\(role)' does not work")

@@ -1,0 +1,128 @@
+internal import Base
+internal import ClusterModel
+internal import UnitFiles
+internal import Volumes
+internal import Wire
+
+extension Problem.Kind {
+    /// It is about the past, and lasts until an operator ends it.
+    package var isDataLoss: Bool {
+        [.volumeBeganAgain, .writesLost, .volumeDiverged].contains(self)
+    }
+}
+
+/// The findings about data that a current copy lacks. They are warnings: the applications work, and
+/// no rollout or drain would end them by waiting.
+extension ClusterView {
+    var lossFindings: [Finding] {
+        let open = volumeTransfers.losses.filter { !$0.accepted }
+        let diverged = volumeTransfers.copies.filter { copy in
+            copy.role == .diverged && !open.contains { $0.copy == copy.id }
+        }
+        return open.filter(isNews).map(finding) + diverged.map(finding) + unrecordedCopies
+    }
+
+    /// A volume that is emptied again and again is one problem, and one more for each copy.
+    private func isNews(_ loss: VolumeLoss) -> Bool {
+        loss.kind != .beganAgain || volumeTransfers.copy(with: loss) != nil
+            || volumeTransfers.losses(of: loss.contents).first {
+                !$0.accepted && $0.kind == .beganAgain
+            } == loss
+    }
+
+    private func finding(_ loss: VolumeLoss) -> Finding {
+        let (data, copy) = (loss.contents, volumeTransfers.copy(with: loss))
+        let (id, prune) = ("loss/\(data.name)/\(Hex.id(loss.id))", data.command("prune"))
+        guard loss.kind == .beganAgain else {
+            let cause =
+                "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
+                + (copy.map { "those writes are \(place(of: $0, data))" }
+                    ?? "no copy has those writes")
+            return warning(id, .writesLost, data.name, cause, run: prune)
+        }
+        let (source, command) = remedy(forEmptied: data, copy)
+        let cause =
+            "began again: it lost \(loss.missingData); \(source); '\(prune)' accepts the loss"
+        return warning(id, .volumeBeganAgain, data.name, cause, run: command)
+    }
+
+    private func remedy(forEmptied data: VolumeSet, _ copy: VolumeCopy?) -> (String, String) {
+        if let copy {
+            return (
+                "its copy from \(copy.date) is \(place(of: copy, data))",
+                data.command("promote") + " --from \(copy.machine.shellWord)"
+            )
+        }
+        return volumeTransfers.backup(of: data)?.time ?? 0 > 0
+            ? ("its backups are kept", data.command("restore"))
+            : ("it has no other copy and no backup", data.command("prune"))
+    }
+
+    private func finding(_ copy: VolumeCopy) -> Finding {
+        let data = copy.contents
+        return warning(
+            "diverged/\(copy.machine)/\(data.name)/\(Hex.id(copy.id))", .volumeDiverged, data.name,
+            "has a diverged copy from \(copy.date), which may have writes that the current one lacks; "
+                + "it is \(place(of: copy, data))",
+            run: data.command("prune") + " --machine \(copy.machine.shellWord)")
+    }
+
+    private func place(of copy: VolumeCopy, _ data: VolumeSet) -> String {
+        let volume = data.outermostVolumes.first ?? VolumeName()
+        let path = "\(volume.copiesFolder())/copy-\(Hex.id(copy.id))/data"
+        return "on '\(copy.machine)'"
+            + (copy.place == .aside ? " in \(path)" : ", and will be set aside there in \(path)")
+    }
+
+    /// Volumes with the name of one that is in use on another machine. After a move, the source's
+    /// inventory lags behind for a moment.
+    private var unrecordedCopies: [Finding] {
+        guard let volumes, !volumes.isEmpty else { return [] }
+        let byVolume = Dictionary(grouping: volumes, by: \.volume)
+        return machines.keys.sorted().flatMap { machine in
+            (machines[machine]?.inventory?.volumes ?? []).compactMap { usage -> Finding? in
+                guard let volume = usage.volume, let records = byVolume[volume],
+                    !records.contains(where: { $0.machine == machine }),
+                    let current = records.first(where: { !$0.abandoned && shouldRun($0.unit) }),
+                    !isExpected(volume, on: machine)
+                else { return nil }
+                let name = volume.fullName(in: current.namespace)
+                return warning(
+                    "diverged/\(machine)/\(name)", .volumeDiverged, name,
+                    "is in use on '\(current.machine)', and '\(machine)' has other data under that name",
+                    run: "martlet volume remove \(name.shellWord) --machine \(machine.shellWord)",
+                    after: Limits.standbySlack)
+            }
+        }
+    }
+
+    /// A cache or a global unit has no record, and neither has the target of an operation.
+    private func isExpected(_ volume: UnitVolume, on machine: String) -> Bool {
+        var specs = SpecCache(self)
+        return volumeTransfers.operations.contains { $0.target == machine && $0.holdsUnits }
+            || locations.contains { unit, places in
+                guard places.contains(where: { $0.machine == machine }),
+                    let name = try? UnitName(unit), let spec = specs[unit]?.spec
+                else { return false }
+                return spec.volumes.contains { $0.resolved(for: name) == volume }
+            }
+    }
+
+    private func warning(
+        _ id: String, _ kind: Problem.Kind, _ name: String, _ cause: String, run command: String,
+        after delay: Instant.Span = .seconds(0)
+    ) -> Finding {
+        Finding(
+            Problem(id, kind, .warning, .init(.volume, name), cause, run: command), after: delay)
+    }
+}
+
+extension VolumeSet {
+    fileprivate func command(_ verb: String) -> String {
+        "martlet volume \(verb) \(name.shellWord)"
+    }
+}
+
+extension VolumeCopy {
+    fileprivate var date: String { UTC.text(seconds: time / 1_000_000_000) }
+}

@@ -1,0 +1,139 @@
+internal import Base
+internal import CLinux
+internal import Daemon
+internal import EventLoop
+internal import Glibc
+package import Wire
+
+/// Finds out whether a volume has begun again: none of the files that it had is left.
+///
+/// A marker among the files would stop programs that need an empty directory, such as initdb. So a
+/// file counts as left if it was born before the last census, whatever its name is now.
+///
+/// A program such as Redis replaces its only file by a rename, and that is no loss. Afterwards it can
+/// look like a file that was deleted and made again, so a census is also taken before each start of a unit.
+package struct Census {
+    private struct File {
+        let entry: TreeScan.Entry
+        let birth: UInt64
+
+        var id: String { Hex.id(Hash64.of(entry.name)) }
+    }
+
+    private struct Enough: Error {}
+
+    /// What Martlet itself puts into a volume is not its data.
+    private static let ownFiles = Array("/.martlet-".utf8)
+
+    private let place: VolumePlace
+
+    package init(_ place: VolumePlace) { self.place = place }
+
+    private var folder: String { place.folder + "/.census" }
+    private var path: String { folder + "/census" }
+
+    private var last: VolumeCensus? {
+        (try? SmallFile.read(path, limit: Limits.output)).flatMap {
+            try? VolumeCensus(decoding: $0.span)
+        }
+    }
+
+    /// The last that any census has found.
+    package var freshStart: VolumeFreshStart? { last?.freshStart }
+
+    /// Takes one of each volume, even after a failure. Those that cannot be copied have none.
+    static func take(of volumes: [VolumeName]) throws -> [VolumeFreshStart] {
+        let places = volumes.compactMap { try? VolumePlace($0) }
+        return try places.map { place in Result { try Census(place).take() } }.compactMap {
+            try $0.get()
+        }
+    }
+
+    /// Returns `freshStart`. A full disk does not fail it, since the volume must be able to leave that.
+    func take() throws -> VolumeFreshStart? {
+        guard try Paths.exists(place.data), isOnOwnDisk, (try? Paths.make(folder)) != nil else {
+            return freshStart
+        }
+        let lock = try Paths.lock(folder)
+        defer { extendLifetime(lock) }
+        let next = try census(after: last ?? VolumeCensus())
+        try? Paths.write(path, next.encoded)
+        return next.freshStart
+    }
+
+    /// podman mounts a volume with a device only while a container runs.
+    private var isOnOwnDisk: Bool {
+        place.name.isStateDirectory
+            || Paths.info(place.data)?.st_dev == Paths.info(place.entry)?.st_dev
+    }
+
+    /// Runs `body`, which replaces the volumes on an order. What they had before is forgotten.
+    static func forgetting<Value>(_ places: [VolumePlace], _ body: () throws -> Value) throws
+        -> Value
+    {
+        let known = try places.map(Census.init).filter { try Paths.exists($0.folder) }
+        let locks = try known.map { try Paths.lock($0.folder) }
+        defer { extendLifetime(locks) }
+        for census in known { try SmallFile.remove(census.path) }
+        for lock in locks { try lock.sync() }
+        return try body()
+    }
+
+    private func census(after last: VolumeCensus) throws -> VolumeCensus {
+        let now = Loop.wallClock.nanoseconds
+        let limit = max(last.newestBirth, last.time - min(last.time, Limits.tick.nanoseconds))
+        let (files, hasSurvivor) = try sample(seeking: last.hasData ? limit : .max)
+        let isContinued =
+            hasSurvivor || files.contains { last.files.contains($0.id) && mayBeRenamed($0, limit) }
+        var next = VolumeCensus(
+            time: now, newestBirth: files.map(\.birth).max() ?? 0,
+            hasData: last.hasData && isContinued || files.count > Limits.fewFiles
+                || files.contains { $0.entry.info.st_size > 0 },
+            files: files.count > Limits.fewFiles ? [] : files.map(\.id), freshStart: last.freshStart
+        )
+        if last.hasData, !isContinued, (try? place.checkLocal()) != nil {
+            next.freshStart = VolumeFreshStart(
+                volume: place.name, lastIntact: last.time, beganAgain: now)
+        }
+        return next
+    }
+
+    /// Returns the first files, and whether any was born by `limit`. It reads no more than that takes.
+    private func sample(seeking limit: UInt64) throws -> ([File], Bool) {
+        var (files, isFound) = ([File](), false)
+        do {
+            try TreeScan.walk(place.data) { entry in
+                guard entry.type == S_IFREG, !entry.name.starts(with: Census.ownFiles),
+                    let birth = Census.birth(of: entry.cPath)
+                else { return }
+                isFound = isFound || birth <= limit
+                if files.count <= Limits.fewFiles {
+                    files.append(File(entry: entry, birth: birth))
+                } else if isFound {
+                    throw Enough()
+                }
+            }
+        } catch is Enough {}
+        return (files, isFound)
+    }
+
+    /// A rename keeps the directory, and changes it after the file was written.
+    private func mayBeRenamed(_ file: File, _ limit: UInt64) -> Bool {
+        let path = file.entry.cPath
+        let parent = Array(path[..<path.lastIndex(of: 0x2F)!]) + [0]
+        var info = stat()
+        guard unsafe lstat(parent, &info) == 0, Census.birth(of: parent) ?? .max <= limit else {
+            return false
+        }
+        let birth = (Int(file.birth / 1_000_000_000), Int(file.birth % 1_000_000_000))
+        let written = file.entry.info.st_mtim
+        return (info.st_mtim.tv_sec, info.st_mtim.tv_nsec) > birth
+            || (written.tv_sec, written.tv_nsec) <= birth
+    }
+
+    /// Nil if the file has vanished. It is 0 if it is unknown, so that such a file counts as left.
+    private static func birth(of path: [CChar]) -> UInt64? {
+        let time = unsafe martlet_birth_time(path)
+        return time == -Int64(ENOENT) ? nil : UInt64(max(0, time))
+    }
+}
