@@ -14,7 +14,7 @@ import time
 
 from container_images import PROBE, save, start_plain
 from dashboard_pages import browser, serve
-from image_nodes import main, needs, node, rig, slow, until
+from image_nodes import main, needs, node, reboot, rig, slow, until
 from nodes import rig_folder
 from releases import FOLDER, martlet, query, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, open_backup, rows, states
@@ -60,6 +60,10 @@ def update(options):
 
 def problems():
     return {row["kind"]: row for row in (query("health") or {}).get("problems", [])}
+
+
+def is_active(name, unit):
+    return node(name, "systemctl", "is-active", unit, check=False).returncode == 0
 
 
 @contextlib.contextmanager
@@ -166,6 +170,19 @@ def test_a_drain_moves_the_state_of_a_dynamic_user():
     martlet("machine", "uncordon", "n2")
     assert sh(home("ledger"), "wc -l </var/lib/ledger/log") == "2"
     until("it has left", lambda: not sh("n2", "find /var/lib /var/lib/private -maxdepth 1 -name ledger"))
+
+
+def test_systemd_does_not_restart_a_unit_whose_volume_has_vanished():
+    martlet("unit", "start", save("purse.service", LEDGER.replace("ledger", "purse") + "Restart=always\n"))
+    machine = home("purse")
+    until("it is measured", lambda: rows("purse")[0]["size"])
+    sh(machine, "rm -r /var/lib/private/purse; systemctl kill purse")
+    assert "has vanished" in until("it is a problem", lambda: problems().get("volume-lost"))["cause"]
+    until("the unit says why", lambda: "does not start empty" in martlet("unit", "status", "purse", code=None).stdout)
+    assert sh(machine, "find /var/lib/private -name purse") == ""
+    martlet("volume", "abandon", "purse", "--yes")
+    until("it has started empty", lambda: sh(machine, "cat /var/lib/purse/log | wc -l") == "1")
+    martlet("unit", "destroy", "--yes", "purse")
 
 
 def test_an_export_is_imported_and_a_bad_archive_is_not():
@@ -292,25 +309,45 @@ def test_the_standby_of_a_deleted_volume_outlives_its_empty_successor():
     first = sh(source, "cat /var/lib/till/log; mv /var/lib/private/till /var/tmp; rm /var/lib/till")
     (third,) = {"n1", "n2", "n3"} - {source, standby}
     assert "does not exist" in martlet("volume", "move", "till", third, code=1).stderr
-    martlet("unit", "start", "till")
+    martlet("unit", "start", "till", "--no-block")
+    until("it waits for an order", lambda: "has vanished" in problems().get("volume-lost", {}).get("cause", ""))
+    martlet("volume", "abandon", "till", "--yes")
     until("the last copy is set aside", lambda: (standby, "diverged") in states("till"))
     martlet("volume", "promote", "till", "--from", standby, "--yes")
     assert sh(standby, "head -n 1 /var/lib/till/log") == first
 
 
 @slow
-def test_a_restored_store_does_not_start_the_unit_empty_where_it_was():
-    source = home("ledger")
-    target, backup = "n2" if source != "n2" else "n3", FOLDER / "before.backup"
+def test_a_restored_store_follows_a_move_and_a_promotion():
+    martlet("machine", "cordon", "n1", "n2")
+    martlet("unit", "start", save("book.service", LEDGER.replace("ledger", "book") + "[X-Martlet]\nStandby=1h\n"))
+    martlet("machine", "uncordon", "n1", "n2")
+    standby, source = next_standby("book")["machine"], home("ledger")
+    reboot("n3")
+    assert "announced the reboot" in sh("n3", "journalctl -u martlet-scheduler")
+    until("it is back", lambda: is_active("n3", "book"))
+    target, backup = "n2" if source != "n2" else "n1", FOLDER / "before.backup"
     martlet("store", "backup", backup)
     martlet("volume", "move", "ledger", target)
-    martlet("cluster", "recover", FOLDER / "cluster", "--backup", backup, "--overwrite", "--yes")
-    advice = f"martlet volume abandon ledger --use {target}"
-    until("it says where the data is", lambda: advice in martlet("health", code=None).stdout)
+    rig("cut", "n3")
+    until("it is lost", lambda: "martlet volume promote book" in martlet("health", code=None).stdout)
+    martlet("volume", "promote", "book", "--yes")
+    sh(standby, "echo promoted >>/var/lib/book/log")
+
+    def processes():
+        return sh(standby, "systemctl show -p MainPID book"), sh(target, "systemctl show -p MainPID ledger")
+
+    before = processes()
+    recover = martlet("cluster", "recover", FOLDER / "cluster", "--backup", backup, "--overwrite", "--yes")
+    assert "Volumes are not taken back" in recover.stderr
+    until("the records follow the disks", lambda: (home("book"), home("ledger")) == (standby, target))
+    rig("heal", "n3")
+    until("the old copy is set aside", lambda: not sh("n3", "find /var/lib/private -maxdepth 1 -name book"))
+    assert processes() == before and ("n3", "diverged") in states("book") and not is_active("n3", "book")
     assert sh(source, "find /var/lib -maxdepth 1 -name ledger") == ""
-    martlet(*advice.split()[1:], "--yes")
-    until("it runs", lambda: node(target, "systemctl", "is-active", "ledger", check=False).returncode == 0)
-    assert int(sh(target, "wc -l </var/lib/ledger/log")) > 1
+    assert "the copy on 'n3' was replaced" in martlet("volume", "promote", "book", "--from", "n3", code=2).stderr
+    martlet("unit", "restart", "book")
+    assert "promoted" in sh(standby, "cat /var/lib/book/log")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,9 @@ struct AgentHarness {
     var states: [String: Reconciler.SystemdState] = [:]
     var listFailure: BusFailure?
     var reloadFailure: BusFailure?
+    /// The descriptions of the volumes on the disk.
+    var volumes: [String] = []
+    private(set) var ledger = VolumeLedger()
     private(set) var files: [String: String] = [:]
     private(set) var pulls: [String: String] = [:]
     private(set) var images: [String: String] = [:]
@@ -46,7 +49,7 @@ struct AgentHarness {
     }
 
     /// Replaces the process by one that has only the files.
-    mutating func restart(assigning text: String? = nil) {
+    mutating func restart(assigning text: String? = nil, registers: Bool = true) {
         agent = Agent(machine: "m1", record: Self.record)
         calls = [:]
         let names = notes.keys.sorted()
@@ -54,15 +57,17 @@ struct AgentHarness {
             SavedUnit($0, notes[$0]!, installed: files[$0], wasStarted: markers.contains($0))
         }
         send(.start(saved: saved))
+        send(.ledger(.loaded(ledger)))
+        guard registers else { return }
         register(
             names.map { Self.pair($0, Assignment(text: text ?? notes[$0]!.text, target: .running)) }
         )
     }
 
     /// Only the saved assignments are left.
-    mutating func reboot() {
+    mutating func reboot(registers: Bool = true) {
         (files, markers, states, published) = ([:], [], [:], [:])
-        restart()
+        restart(registers: registers)
     }
 
     static func pair(_ unit: String, _ assignment: Assignment) -> KeyValue {
@@ -162,6 +167,7 @@ struct AgentHarness {
         case .bus(let effect): return perform(effect).map(Agent.Event.bus)
         case .file(let operation):
             perform(operation)
+            if case .findVolumes = operation { return .file(operation, .done(volumes)) }
             return .file(operation, .done([]))
         case .admission(let new): admission = new
         case .log(let line): log.append(line.text)
@@ -196,6 +202,8 @@ struct AgentHarness {
             markers.remove(unit)
         case .markStarted(let unit): markers.insert(unit)
         case .saveImage(let image, let unit, _): images[unit] = image
+        case .saveLedger(let new): ledger = new
+        case .findVolumes: break
         case .findHostUnit, .findSecret, .writeSecret, .installFenceUnits, .findImage: break
         }
     }

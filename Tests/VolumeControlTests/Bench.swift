@@ -75,6 +75,11 @@ final class Bench {
         view.apply(operation.key, operation.encoded)
     }
 
+    func announceReboot(of machine: String) {
+        let key = SystemKeys.volumeReports + machine.utf8
+        work.apply(KeyValue(key: key), VolumeTaskReports(rebooting: true).encoded)
+    }
+
     func stall(for span: Instant.Span) { now = now + span }
 
     /// One step a second.

@@ -14,6 +14,8 @@ package struct ClusterView: Equatable, Sendable {
     package private(set) var desiredStates: [String: UnitWish] = [:]
     /// Each unit's locations are sorted by machine.
     package private(set) var locations: [String: [UnitLocation]] = [:]
+    /// The highest mod revision of the assignments that were read.
+    package private(set) var assignmentRevision: Int64 = 0
     package private(set) var verdicts: [String: Verdict] = [:]
     package var jobs: [String: JobRecord] = [:]
     package var rollingUpdates: [String: RolloutRecord] = [:]
@@ -76,6 +78,9 @@ package struct ClusterView: Equatable, Sendable {
             volumeRevisions[pair.key] = value == nil ? nil : pair.modRevision
         }
         let record = ClusterRecord(key: pair.key, value: value)
+        if case .assignment? = record {
+            assignmentRevision = max(assignmentRevision, pair.modRevision)
+        }
         if case .project(let name, _)? = record {
             projectRevisions[name] = value == nil ? nil : pair.modRevision
         }
@@ -127,7 +132,9 @@ package struct ClusterView: Equatable, Sendable {
     package mutating func removeAll(_ kind: RecordKind) {
         switch kind {
         case .units: desiredStates = [:]
-        case .assignments: changeAllLocations { $0.assignment = nil }
+        case .assignments:
+            changeAllLocations { $0.assignment = nil }
+            assignmentRevision = 0
         case .reports: changeAllLocations { $0.report = nil }
         case .verdicts: verdicts = [:]
         case .jobs: jobs = [:]

@@ -133,6 +133,12 @@ extension Placement {
         _ job: Int, _ target: Target, at now: Instant, _ decisions: inout [Decision]
     ) {
         if !volumeTable.isEmpty, !jobs[job].assignments.isEmpty {
+            let awaitsRecords = jobs[job].assignments.contains {
+                $0.assigned == nil && $0.isRunning
+                    && volumeTable.mayBeNewest(
+                        on: machines.hosts[Int($0.host)].name, for: jobs[job].name)
+            }
+            if awaitsRecords, target == .running { return }
             leaveWrongCopies(job, &decisions)
         }
         let trial =

@@ -1,5 +1,5 @@
 package import Base
-internal import UnitFiles
+package import UnitFiles
 
 /// Computes the actions that bring one machine's units to their assigned state.
 ///
@@ -218,6 +218,7 @@ package struct Reconciler: Equatable, Sendable {
             entry.cause = ""
             if entry.desired?.text != desired.text {
                 entry.runtimeOptions = RuntimeOptions(desired.text, of: name)
+                entry.obstacle = nil
             }
             entry.desired = desired
             if desired.target != .running || entry.runtimeOptions.isExclusive {
@@ -237,6 +238,26 @@ package struct Reconciler: Equatable, Sendable {
     package mutating func missing(_ name: String) {
         if entries[name] != nil { change(name) { $0.isStray = true } }
     }
+
+    /// No unit starts while `obstacle` gives a reason for its volumes. That is not a failed attempt.
+    /// Returns the reasons that have changed.
+    package mutating func withhold(by obstacle: ([UnitVolume]) -> String?) -> [(String, String?)] {
+        var changes: [(String, String?)] = []
+        for name in names {
+            let reason = obstacle(entries[name]!.runtimeOptions.volumes)
+            guard reason != entries[name]!.obstacle else { continue }
+            changes.append((name, reason))
+            change(name) { entry in
+                entry.obstacle = reason
+                guard reason == nil, entry.desired?.target == .running else { return }
+                entry.due = .zero
+                if entry.isRestartStuck { entry.desired?.isStarted = false }
+            }
+        }
+        return changes
+    }
+
+    package func isWithheld(_ name: String) -> Bool { entries[name]?.obstacle != nil }
 
     /// Whether the unit is known here, and the store has no assignment for it.
     package func isStray(_ name: String) -> Bool { entries[name]?.isStray == true }
@@ -454,7 +475,7 @@ package struct Reconciler: Equatable, Sendable {
         startUnconfirmed(name, reason, at: now)
     }
 
-    /// The start was not requested, because the unit's claim may have expired in the meantime.
+    /// The start was not requested, because the unit's claim may have expired, or it is withheld.
     package mutating func startWithdrawn(_ name: String) {
         guard entries[name] != nil else { return }
         change(name) { entry in
@@ -654,6 +675,9 @@ package struct Reconciler: Equatable, Sendable {
             entry.desired?.isStarted = false
         }
         guard entry.due <= now, !install(name, &entry, &actions) else { return }
+        if entry.obstacle != nil, entry.isToBeStarted, !entry.state.isRunning {
+            return unclaim(name, &entry, &actions)
+        }
         guard mayRun(name, &entry, &actions), entry.isToBeStarted, hasJobSlot(for: name) else {
             return
         }
@@ -664,6 +688,7 @@ package struct Reconciler: Equatable, Sendable {
             return take(name, &entry, false, &actions)
         }
         if holdsSingletons, entry.runtimeOptions.isSingleton, entry.claim != .held { return }
+        guard entry.obstacle == nil else { return }
         entry.isStartRepeated = entry.startRequest == .doubtful
         if entry.desired?.isStarted == false || !entry.state.isRunning {
             entry.desired?.isStarted = true

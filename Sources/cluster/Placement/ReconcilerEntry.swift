@@ -85,6 +85,11 @@ extension Reconciler {
         var isStartRepeated = false
         /// A unit with which systemd stops this one is active again.
         var isDependencyBack = false
+        /// Why its volumes forbid a start.
+        var obstacle: String?
+
+        /// systemd stays in this state if a dependency of its own restart has failed.
+        var isRestartStuck: Bool { state.sub == "auto-restart-queued" }
 
         /// systemd has begun or finished the start job.
         mutating func began() {
@@ -173,6 +178,11 @@ extension Reconciler {
         /// Nil while there is nothing to report yet.
         var report: Report? {
             if let desired, let code = desired.exitCode { return finalReport(desired, code) }
+            if let obstacle, trouble != obstacle, isToBeStarted || isRestartStuck {
+                var withheld = self
+                (withheld.trouble, withheld.cause) = (obstacle, "")
+                return withheld.report
+            }
             let isStarted = desired?.isStarted == true && !isTurning && !awaitsJob
             let isWanted = desired?.target == .running
             let isFirstStart =

@@ -13,6 +13,8 @@ package struct RuntimeOptions: Equatable, Sendable {
     /// It is a service with `Ends=`.
     private(set) var mayEnd = false
     package var secrets: [String] = []
+    /// The data that it must not start without.
+    package private(set) var volumes: [UnitVolume] = []
     package var image: UnitImage?
     /// Its journal may have an error of podman.
     package var runsContainers = false
@@ -59,6 +61,10 @@ package struct RuntimeOptions: Equatable, Sendable {
             unitSpec.usesServiceChecks || isWatched
             ? HealthPolicy(servicesOf: file, watchesContainer: isWatched) : unitSpec.health
         secrets = unitSpec.secrets
+        if unitSpec.keepsData {
+            let named = unitSpec.volumes.map { $0.resolved(for: name) }
+            volumes = named.isEmpty ? [UnitVolume(.sticky, name.description)] : named
+        }
         image = UnitImage(unitSpec, text: text, of: name)
         runsContainers = file.settings.contains { setting in
             setting.section == "Container"

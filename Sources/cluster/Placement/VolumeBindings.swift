@@ -98,7 +98,9 @@ extension Placement {
     ) {
         let (name, machine) = (jobs[job].name, machines.hosts[host].name)
         let id = machines.hosts[host].machine?.id ?? ""
-        let binding = VolumeBinding(name, volume, on: machine, machineID: id)
+        var binding = VolumeBinding(name, volume, on: machine, machineID: id)
+        binding.isInDoubt =
+            volumeTable.copy(of: volume, on: machine)?.current.first?.isInDoubt == true
         guard !volumeTable.bindings(of: name).contains(binding) else { return }
         // The abandoned copy is gone, or the unit could not be here.
         for old in volumeTable.copy(of: volume, on: machine)?.abandoned ?? [] where old.unit != name

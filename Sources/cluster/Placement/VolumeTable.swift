@@ -15,6 +15,8 @@ package struct VolumeBinding: Equatable, Sendable {
     package var resumes = false
     /// No unit has had the volume yet, and one of any namespace may take it.
     package var isUnclaimed = false
+    /// The store was restored, and another machine may have a newer copy.
+    package var isInDoubt = false
 
     package init(
         _ unit: UnitName, _ volume: UnitVolume, on machine: String, machineID: String = "",
@@ -74,6 +76,13 @@ struct VolumeTable: Equatable, Sendable {
     /// The binding by which a move holds the unit.
     func hold(of unit: UnitName) -> VolumeBinding? {
         byUnit[unit]?.first { !$0.movingTo.isEmpty && !$0.isAbandoned }
+    }
+
+    /// Whether a unit that runs on this machine, away from its records, may be on the newest copy.
+    func mayBeNewest(on machine: String, for unit: UnitName) -> Bool {
+        let doubtful = bindings(of: unit).filter(\.isInDoubt)
+        return hold(of: unit) == nil
+            && doubtful.contains { !$0.isAbandoned && $0.machine != machine }
     }
 
     func copies(of volume: UnitVolume) -> [Copy] { byVolume[volume] ?? [] }

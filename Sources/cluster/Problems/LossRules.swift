@@ -20,6 +20,7 @@ extension ClusterView {
             copy.role == .diverged && !open.contains { $0.copy == copy.id }
         }
         return open.filter(isNews).map(finding) + diverged.map(finding) + unrecordedCopies
+            + unreportedCopies
     }
 
     /// A volume that is emptied again and again is one problem, and one more for each copy.
@@ -93,6 +94,23 @@ extension ClusterView {
                     run: "martlet volume remove \(name.shellWord) --machine \(machine.shellWord)",
                     after: Limits.standbySlack)
             }
+        }
+    }
+
+    /// A restored store does not know whether a move or a promotion has replaced them.
+    private var unreportedCopies: [Finding] {
+        let replaced = (volumes ?? []).filter { record in
+            record.abandoned && !record.doubt.isEmpty && machines[record.machine] == nil
+                && !volumeTransfers.copies(of: record.data).contains {
+                    $0.machine == record.machine
+                }
+        }
+        return VolumeList(replaced, machines: [:]).copies.map {
+            let name = $0.volume.fullName(in: $0.namespace)
+            return warning(
+                "diverged/\($0.machine)/\(name)", .volumeDiverged, name,
+                "was on '\($0.machine)', which is offline and may have writes that the current copy "
+                    + "lacks; its copy is set aside when it returns", run: "martlet volume list")
         }
     }
 

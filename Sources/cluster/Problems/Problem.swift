@@ -42,6 +42,7 @@ package struct Problem: Equatable, Sendable {
         case volumeBeganAgain = "volume-began-again"
         case writesLost = "writes-lost"
         case volumeDiverged = "volume-diverged"
+        case volumeInDoubt = "volume-in-doubt"
         case imageLost = "image-lost"
         case imageDegraded = "image-degraded"
         case rolloutHalted = "rollout-halted"

@@ -53,10 +53,12 @@ extension ClusterView {
         .excused(if: reboots.isAnyUnderWay)
     }
 
-    /// A standby copy shows that the volume has existed.
+    /// A standby copy shows that the volume has existed, on a machine that has no stamp of that.
     private func vanished(_ copy: VolumeCopy) -> Finding? {
         guard copy.role == .standby, let inventory = machines[copy.source]?.inventory,
             !inventory.truncated,
+            machines[copy.source]?.ledger?.stamp(of: copy.contents.volumes.first?.volume)?.wasFound
+                != true,
             !inventory.volumes.contains(where: { usage in
                 copy.contents.volumes.contains { $0.volume == usage.volume }
             })

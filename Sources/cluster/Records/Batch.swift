@@ -15,19 +15,15 @@ package struct Batch: Equatable, Sendable {
     private var reboots: [[UInt8]] = []
     private var bytes = 0
 
-    /// `requiredID` returns the machine ID for the assignment of a unit to a machine.
+    /// `write` is called for each decision in order, with the time.
     package static func batches(
         _ decisions: [Controller.Decision], at time: UInt64,
-        requiredID: (_ machine: String, _ unit: String) -> String = { _, _ in "" }
+        write: (Controller.Decision, UInt64) -> Operation? = { $0.operation(at: $1) }
     ) -> [Batch] {
         var batches = [Batch()]
         var last: Set<String> = []
         for decision in decisions {
-            var id = ""
-            if case .assign(let unit, let machine, _, _) = decision {
-                id = requiredID(machine, unit)
-            }
-            guard let operation = decision.operation(at: time, machineID: id) else { continue }
+            guard let operation = write(decision, time) else { continue }
             if !batches[batches.count - 1].hasRoom(for: operation) {
                 batches.append(Batch())
                 last = []

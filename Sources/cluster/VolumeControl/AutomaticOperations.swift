@@ -36,7 +36,7 @@ struct AutomaticOperations {
         let open = draft.transfers.operations(on: group.data).filter { !$0.isOver }
         guard group.isOnline(view.machines) else {
             let absence = draft.duration(of: "offline \(group.machine)")
-            if let standby, open.allSatisfy(\.awaitsSource) {
+            if let standby, open.allSatisfy(\.awaitsSource), !draft.isInDoubt(group) {
                 promote(standby, of: group, absence)
             }
             return
@@ -107,7 +107,8 @@ struct AutomaticOperations {
     }
 
     private func promote(_ standby: VolumeCopy, of group: VolumeGroup, _ absence: Instant.Span) {
-        let isRebooting = view.holdsRebootLock(group.machine)
+        let isRebooting =
+            view.holdsRebootLock(group.machine) || draft.work.hasAnnouncedReboot(group.machine)
         let age = Instant(nanoseconds: draft.context.time).since(
             Instant(nanoseconds: standby.time) + absence)
         guard let limit = group.standby?.promote, age <= limit,
@@ -121,6 +122,7 @@ struct AutomaticOperations {
     }
 
     private func replicate(_ group: VolumeGroup, _ standby: VolumeCopy?, _ policy: StandbyPolicy) {
+        guard !draft.isInDoubt(group), group.copyObstacle(view.machines) == nil else { return }
         let isAway = standby.map {
             view.machines[$0.machine] == nil || view.holdsRebootLock($0.machine)
         }

@@ -63,7 +63,7 @@ struct CopyUpkeep {
     private func role(of copy: VolumeCopy) -> VolumeRole {
         // The copy of data that was abandoned must not be overwritten with its empty successor.
         guard let group = draft.group(of: copy.contents, on: copy.source) else { return .diverged }
-        guard group.isOnline(draft.view.machines) else { return copy.role }
+        guard group.isOnline(draft.view.machines), !draft.isInDoubt(group) else { return copy.role }
         guard copy.role == .previous else {
             return group.standby == nil && !group.specs.isEmpty ? .discarded : .standby
         }

@@ -44,9 +44,11 @@ final class Draft {
     private(set) var timers: ConditionTimers
     var conditions: [Compare] = []
     lazy var targets = VolumeTargets(view)
+    lazy var stamps = view.stamps(in: context.cluster)
     private lazy var health = UnitConditions(view)
     private lazy var groupsByMachine = Dictionary(grouping: groups, by: \.machine)
     private var writes: [Operation] = []
+    private var assignmentBytes = 0
     private var advanced: [VolumeOperation] = []
     private var lastID: UInt64 = 0
 
@@ -80,6 +82,22 @@ final class Draft {
         }
         writes.append(.write(key, value))
         view.apply(key, value)
+    }
+
+    /// Work that can wait for the next step stays within the size of a transaction.
+    var hasRoom: Bool { conditions.count < Limits.conditions && assignmentBytes < Limits.bytes }
+
+    func hasWritten(_ key: [UInt8]) -> Bool { writes.contains { $0.key == key } }
+
+    /// The step fails if the dispatcher or the machine has changed the assignment since it was read.
+    func replace(_ assignment: Assignment, of unit: String, on machine: String) {
+        let (key, value) = (SystemKeys.assignments + "\(machine)/\(unit)".utf8, assignment.encoded)
+        conditions += [
+            Compare(result: .greater, target: .mod, key: key, number: 0),
+            Compare(result: .less, target: .mod, key: key, number: view.assignmentRevision + 1),
+        ]
+        writes.append(.put(key, value))
+        assignmentBytes += value.count
     }
 
     func put(_ record: some VolumeSetRecord) { write(record.key, record.encoded) }
@@ -139,6 +157,13 @@ final class Draft {
         (view.volumes ?? []).filter {
             $0.machine == machine && $0.abandoned == abandoned && data.contains($0)
         }
+    }
+
+    /// Whether the machines have had the time to report to this leader.
+    var hasAwaitedReports: Bool { duration(of: "leading \(context.cluster)") >= Limits.reports }
+
+    func isInDoubt(_ group: VolumeGroup) -> Bool {
+        group.records.contains { $0.isInDoubt(in: context.cluster) }
     }
 
     func location(of unit: String, on machine: String) -> ClusterView.UnitLocation? {

@@ -86,6 +86,9 @@ struct Handover {
             draft.set(record)
             (record.machine, record.machineID) = (operation.target, operation.targetID)
             (record.abandoned, record.resumes) = (false, true)
+            let generation = record.nextGeneration(at: draft.context.time, draft.view.machines)
+            record.confirm(generation: generation, in: draft.context.cluster)
+            record.copy = operation.copy
             draft.set(record)
         }
     }

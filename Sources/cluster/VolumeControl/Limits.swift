@@ -28,6 +28,11 @@ enum Limits {
     static let copiesSetAside = 3
     /// The characters of a new volume's name.
     static let name = 200
+    /// How long a new leader waits for the stamps of machines that no record or stamp names.
+    static let reports = Instant.Span.seconds(15)
+    /// With this many comparisons, or bytes of assignments, a step leaves generations to the next.
+    static let conditions = 48
+    static let bytes = 128 << 10
     /// The automatic operations that one machine sends at once.
     static let parallel = 2
     /// The machines on which the placement of a volume's units is rehearsed.

@@ -83,6 +83,9 @@ struct OperationSteps {
         if operation.kind == .promote, promoted(by: operation) == nil {
             return "the copy on '\(operation.target)' has been replaced or deleted"
         }
+        if operation.sends, !draft.isInDoubt(group), let reason = group.copyObstacle(machines) {
+            return reason
+        }
         guard operation.kind == .move else { return nil }
         return group.data.volumes == data.volumes
             ? group.anchor : "its units now have other volumes"
@@ -160,7 +163,7 @@ struct OperationSteps {
         if let other {
             return draft.change(operation) { $0.reason = "another operation is \(other.activity)" }
         }
-        if let reason = absentMachine(operation) ?? unsettledCopy(operation) {
+        if let reason = absentMachine(operation) ?? doubt(operation) ?? unsettledCopy(operation) {
             guard waited < Limits.machine else { return fail(operation, reason) }
             return draft.change(operation) { $0.reason = reason }
         }
@@ -168,6 +171,14 @@ struct OperationSteps {
         var next = operation
         (next.copy, next.progress) = (draft.newID(), nil)
         draft.enter(.preparing, next)
+    }
+
+    /// An order may replace a copy that is in doubt, but only after the machines could report.
+    private func doubt(_ operation: VolumeOperation) -> String? {
+        guard let group = draft.group(of: operation.contents, on: operation.source),
+            draft.isInDoubt(group), operation.sends || !draft.hasAwaitedReports
+        else { return nil }
+        return group.copyObstacle(machines) ?? "the store was restored"
     }
 
     /// A report that is left from an earlier attempt must not pass for one of this.

@@ -16,7 +16,8 @@
 /// - An older copy becomes current only by an operator's request, or by `promote=` in `Standby=`.
 /// - Data that was ever current is deleted only by an operator, or once its successor is healthy.
 /// - A planned switch that breaks its units is undone by a second move, which loses no write.
-/// - A restored store continues nothing.
+/// - A restored store continues nothing. Its records follow the disks (`GenerationUpkeep`), and
+///   nothing is copied from a volume that is in doubt or has vanished.
 ///
 /// Imports: `Problems`, `Readiness`, `Records`, `Placement`, `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
@@ -70,9 +71,11 @@ package struct VolumeController {
         basis = (view.volumes, view.desiredStates)
         let draft = Draft(view, groups, work, timers, context)
         LossUpkeep(draft: draft).run()
+        let generations = GenerationUpkeep(draft)
         CopyUpkeep(draft: draft).run()
         OperationSteps(draft: draft).run()
         AutomaticOperations(draft: draft).run()
+        generations.run()
         TaskLists(draft: draft).write()
         timers = draft.timers.next
         return draft.finish()
@@ -97,6 +100,8 @@ package struct VolumeWork: Equatable, Sendable {
             reports[machine] = VolumeTaskReports(stored: value)
         }
     }
+
+    func hasAnnouncedReboot(_ machine: String) -> Bool { reports[machine]?.rebooting == true }
 
     func report(_ task: String, by machine: String) -> VolumeTaskReport? {
         reports[machine]?.reports.first { $0.name == task }

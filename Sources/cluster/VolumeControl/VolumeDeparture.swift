@@ -2,7 +2,8 @@ package import UnitFiles
 internal import Volumes
 
 /// A machine's note that a volume has left it. A store that is restored from an earlier backup assigns
-/// the units there again, and they must not start empty.
+/// the units there again, and they must not start empty. It does the work of a `VolumeStamp` for the
+/// previous release, and for assignments without generations.
 package struct VolumeDeparture: Equatable, Sendable {
     private let cluster: UInt64
     private let target: String

@@ -82,7 +82,7 @@ package struct VolumeRequest {
 
     package var isReadyForBackup: Bool {
         isOnline && open == nil && group.exists(view.machines)
-
+            && group.copyObstacle(view.machines) == nil
     }
 
     /// The instances of a template each have their own data under one name.
@@ -153,7 +153,17 @@ package struct VolumeRequest {
                 machine.map { "'\($0)' keeps no copy aside. Try 'martlet volume list'" }
                     ?? "it has no standby copy. Try 'martlet volume restore \(single.name)'")
         }
-        guard machine != nil || !isOnline || !group.exists(view.machines) else {
+        if let machine, copy.role == .standby, copy.place == .aside,
+            view.machines[machine]?.hasInPlace(volume.volume) == true
+        {
+            throw refusal(
+                "promote",
+                "'\(machine)' has a standby copy, and another in the volume's place. For the latter, run "
+                    + "'martlet volume abandon \(single.name) --use \(machine)'; for the standby copy, delete the other first"
+            )
+        }
+        let isIntact = group.exists(view.machines) && group.vanished(view.machines).isEmpty
+        guard machine != nil || !isOnline || !isIntact else {
             throw refusal(
                 "promote",
                 "'\(group.machine)' is online with newer data. 'martlet volume move \(single.name) "

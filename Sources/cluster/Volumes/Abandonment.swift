@@ -44,6 +44,8 @@ package struct Abandonment: Equatable, Sendable {
     package private(set) var deletions: [VolumeRecord] = []
     /// The records of the data that the units lose. All have the same machine.
     package private(set) var lost: [VolumeRecord] = []
+    /// The volume has vanished, so the units stay with their other data and get an empty one.
+    package private(set) var startsEmptyInPlace = false
 
     /// The units that get other data.
     package var units: [String] { Set(puts.map(\.unit)).sorted() }
@@ -65,8 +67,9 @@ package struct Abandonment: Equatable, Sendable {
         let there = records.filter { !$0.abandoned && $0.machine == chosen.first?.machine }
         let affected = VolumeTies(there, files).closure(of: chosen)
         guard let replacement = request.replacement else {
-            lost = affected
-            puts = affected.map(\.abandoning)
+            startsEmptyInPlace = chosen.contains { $0.hasVanished(machines) }
+            lost = startsEmptyInPlace ? [] : affected
+            puts = startsEmptyInPlace ? chosen.map(\.choosing) : affected.map(\.abandoning)
             return
         }
         let isAside = copies.contains {
@@ -127,8 +130,10 @@ package struct Abandonment: Equatable, Sendable {
         let stored = Dictionary(records.map { ($0.key, $0) }) { $1 }
         for var record in moved {
             (record.machine, record.machineID, record.abandoned) = (machine, id, false)
-            if keys.insert(record.key).inserted, stored[record.key] != record {
-                puts.append(record)
+            if keys.insert(record.key).inserted,
+                stored[record.key] != record || !record.doubt.isEmpty
+            {
+                puts.append(record.choosing)
             }
         }
         let volumes = Set(moved.map(\.volume))
@@ -140,9 +145,15 @@ package struct Abandonment: Equatable, Sendable {
 }
 
 extension VolumeRecord {
+    fileprivate var choosing: VolumeRecord {
+        var record = self
+        (record.chosen, record.doubt, record.bestMachine, record.copy) = (true, "", "", 0)
+        return record
+    }
+
     fileprivate var abandoning: VolumeRecord {
         var record = self
-        record.abandoned = true
+        (record.abandoned, record.chosen) = (true, false)
         return record
     }
 }

@@ -4,6 +4,8 @@ internal import Base
 enum Limits {
     /// The volumes that one machine lists.
     static let inventory = 1_000
+    /// Beyond this many stamps, a machine forgets the oldest of a volume that it no longer has.
+    static let stamps = 1_000
     /// The shortest time between two measurements, and the time after a unit has started or stopped.
     static let interval = Instant.Span.seconds(30)
     static let afterChange = Instant.Span.seconds(2)

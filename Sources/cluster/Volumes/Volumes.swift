@@ -3,6 +3,7 @@
 /// - `VolumeList` joins the records with what the machines have found on their disks.
 /// - `Abandonment` plans the one change that lets a unit start without its data.
 /// - `VolumeGroup` is what moves together, and `VolumeTransfers` has the records of moves and copies.
+/// - `VolumeGrant` takes a record's generation to its machine, whose `VolumeLedger` keeps it.
 /// - `VolumeSurvey` turns a machine's measurements into its inventory.
 ///
 /// Invariants:
@@ -23,7 +24,7 @@ extension VolumeKind {
         }
     }
 
-    fileprivate func volume(_ name: String) -> UnitVolume? {
+    func volume(_ name: String) -> UnitVolume? {
         switch self {
         case .podmanVolume: UnitVolume(.podman, name)
         case .stateDirectory: UnitVolume(.stateDirectory, name)
@@ -54,10 +55,8 @@ extension VolumeRecord {
         guard parts.count == 4, let unit = try? UnitName(parts[0]), let kind = Int32(parts[2])
         else { return nil }
         let stored = value.flatMap { try? VolumeRecord(decoding: $0.span) }
-        self.init(
-            name: parts[3], kind: VolumeKind(rawValue: kind),
-            namespace: String(unit.namespace ?? ""), unit: parts[0], machine: parts[1],
-            machineID: stored?.machineID ?? "", abandoned: stored?.abandoned ?? false,
-            movingTo: stored?.movingTo ?? "", resumes: stored?.resumes ?? false)
+        self = stored ?? VolumeRecord()
+        (self.unit, machine, name) = (parts[0], parts[1], parts[3])
+        (self.kind, namespace) = (VolumeKind(rawValue: kind), String(unit.namespace ?? ""))
     }
 }

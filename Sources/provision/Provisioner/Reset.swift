@@ -17,7 +17,7 @@ extension Provisioner {
     private static let identityFiles =
         [Paths.clusterSettings, Records.directory + "/join"]
         + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
-        + ["store", "keys", "scheduler"].map { "/var/lib/martlet/" + $0 }
+        + ["store", "keys"].map { "/var/lib/martlet/" + $0 }
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
@@ -62,6 +62,10 @@ extension Provisioner {
         let keepsConfig = identity != nil && tree.exists(Paths.joinSettings)
         let configs = try tree.names(in: "/etc/martlet/store").map { "/etc/martlet/store/" + $0 }
         var paths = try Provisioner.identityFiles + configs + (keepsConfig ? [] : undoConfig())
+        // The generations of volumes stay for as long as the volumes do.
+        let scheduler = "/var/lib/martlet/scheduler"
+        paths += try tree.names(in: scheduler).filter { $0 != ".volumes" || identity != nil }
+            .map { "\(scheduler)/\($0)" }
         if let identity {
             // Without its key but with the original's name, a member could join in the original's place.
             try assume(identity)

@@ -104,7 +104,8 @@ final class SchedulerService: Service {
         copy.close()
         fleet?.close()
         agent?.close()
-        guard let dispatcher else { return done() }
-        dispatcher.close(then: done)
+        let finish: () -> Void = { [agent] in agent?.announceReboot(then: done) ?? done() }
+        guard let dispatcher else { return finish() }
+        dispatcher.close(then: finish)
     }
 }

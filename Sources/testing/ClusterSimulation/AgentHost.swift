@@ -2,6 +2,8 @@ import Base
 import Placement
 import Records
 import Scheduling
+import UnitFiles
+import Volumes
 import Wire
 
 /// Performs the effects of `Agent` on a simulated machine.
@@ -20,14 +22,21 @@ final class AgentHost {
     init(_ process: Process) {
         self.process = process
         records = SimulatedOwnRecords(process)
-        store = SimulatedCalls(process) { [unowned self] in driver.send(.store($0)) }
+        store = SimulatedCalls(process) { [unowned self] in
+            if process.cluster != nil { send(.cluster(process.clusterID)) }
+            driver.send(.store($0))
+        }
         bus = SimulatedBus(process) { [unowned self] in driver.send(.bus($0)) }
         driver = process.drive(Agent(machine: node.name, record: node.record)) { [unowned self] in
             perform($0)
         }
         driver.send(.start(saved: node.notes.keys.sorted().map(saved)))
+        send(.loaded(node.ledger))
         if !node.inventory.volumes.isEmpty { measureVolumes() }
     }
+
+    /// Generations need the volume controller, which does not run beside simulated users.
+    func send(_ event: LedgerEvent) { if !world.scenario.hasUsers { driver.send(.ledger(event)) } }
 
     func measureVolumes() {
         process.after(.seconds(2)) { [unowned self] in driver.send(.volumes(node.inventory)) }
@@ -81,6 +90,8 @@ final class AgentHost {
             node.notes[name] = desired.map { Assignment($0) }
             systemd.taken.remove(name)
         case .markStarted(let name): systemd.taken.insert(name)
+        case .saveLedger(let ledger): node.ledger = ledger
+        case .findVolumes: return node.inventory.volumes.compactMap { $0.volume?.description }
         case .installFenceUnits:
             let wasInstalled = exchange(&systemd.fences.isInstalled, with: true)
             return wasInstalled ? [] : FenceUnits.templates(isUser: false).map(\.name)

@@ -44,6 +44,7 @@ final class DispatcherHost {
 
     private func receive(_ event: StoreEvent<Dispatcher.Call>) {
         if case .reply(_, .elected) = event { world.count(\.leaderTerms) }
+        if !world.scenario.hasUsers { driver.send(.cluster(process.clusterID)) }
         guard case .update(let prefix, let update) = event else {
             return driver.send(.store(event))
         }

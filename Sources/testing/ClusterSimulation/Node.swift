@@ -16,6 +16,7 @@ final class Node {
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
     var savedCluster: Int?
+    var ledger = VolumeLedger()
     private(set) var inventory = VolumeInventory()
     var disk = SimulatedDisk()
     private(set) var hasPower = false
@@ -86,6 +87,7 @@ final class Node {
         powerOff()
         world.note("\(name): installed again")
         (notes, savedCluster, inventory) = ([:], nil, VolumeInventory())
+        ledger = VolumeLedger()
         record.id += "+"
         world.after(span) { [self] in powerOn() }
     }

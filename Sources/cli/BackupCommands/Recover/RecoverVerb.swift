@@ -6,6 +6,7 @@ package import CommandBase
 internal import EventLoop
 internal import Plans
 internal import RPC
+internal import VolumeControl
 internal import Wire
 
 package struct ClusterRecoverVerb: Verb {
@@ -169,7 +170,11 @@ package struct ClusterRecoverVerb: Verb {
     private func confirm(_ plan: RecoveryPlan, _ source: RecoveryBackup?, _ session: CommandContext)
         throws(CommandError)
     {
-        for line in plan.consequences { session.terminal.printError(TerminalText.escape(line)) }
+        let view =
+            plan.replacesRunning ? try? session.clusterSnapshot(of: nil, with: [.volumes]) : nil
+        for line in plan.consequences + RecoveryNotice(view).lines {
+            session.terminal.printError(TerminalText.escape(line))
+        }
         let data = source.map { "'\(TerminalText.escape($0.origin))'" }
         if let source, let data {
             session.terminal.printError(

@@ -194,6 +194,12 @@ package struct VolumeAbandonVerb: Verb {
     /// What is given up, and what the units get instead.
     private func describe(_ change: Abandonment, _ state: ClusterView) -> (String, String) {
         let units = Formatting.names(change.units)
+        guard !change.startsEmptyInPlace else {
+            return (
+                "give up '\(name)', which has vanished from '\(change.puts[0].machine)'",
+                "\(units) will start there with an EMPTY one"
+            )
+        }
         let start =
             use.map { machine in
                 let kept = replacements(change, state)

@@ -37,7 +37,8 @@ package struct Agent: Core {
     /// When this process learned of a restore, until the delay after that is over.
     var restoredAt: Instant?
     var effects: [Effect] = []
-    private(set) var record: MachineRecord
+    var volumeGate = VolumeGate()
+    var record: MachineRecord
     private(set) var registration: Registration
     private var storeDeadline = Instant.never
     private var republication = Instant.never
@@ -78,6 +79,7 @@ package struct Agent: Core {
         case .bus(let event): handle(event, at: now)
         case .file(let operation, let result): handle(result, of: operation, at: now)
         case .image(let event): handle(event, at: now)
+        case .ledger(let event): handle(event)
         case .health(let unit, let health):
             if case .unwell(let reason) = health {
                 effects.log(.warning, "'\(unit)' is unhealthy: \(reason)")
@@ -92,6 +94,7 @@ package struct Agent: Core {
             effects.append(.publish(registration.key, record.encoded))
         case .volumes(let inventory):
             record.inventory = inventory
+            findVolumes()
             effects.append(.publish(registration.key, record.encoded))
         case .moved(let address, let listen):
             (record.address, record.listen) = (address, listen)
@@ -204,6 +207,9 @@ package struct Agent: Core {
     private mutating func handle(_ result: FileResult, of operation: FileOperation, at now: Instant)
     {
         switch (operation, result) {
+        case (.saveLedger, _): handleSavedLedger(result)
+        case (.findVolumes(let sought, let unit), _):
+            handleFound(result, among: sought, before: unit, at: now)
         case (.installFenceUnits, _): fence.handleInstall(result, at: now, &effects)
         case (.findHostUnit(let unit), .done(let paths)): accept(unit, hostUnit: paths.first)
         case (.findHostUnit(let unit), .failed): accept(unit, hostUnit: nil)
@@ -253,6 +259,7 @@ package struct Agent: Core {
         case .unclaim(let unit): fence.release(unit, &effects)
         case .report(let unit, let report):
             publish(reports.set(report, of: unit, at: time), of: unit)
+            if hasStamps(unit) { findVolumes() }
         case .confirmRemoval(let unit): confirmRemoval(unit)
         }
     }

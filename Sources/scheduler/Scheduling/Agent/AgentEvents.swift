@@ -15,6 +15,7 @@ extension Agent {
         case network(isReady: Bool)
         case load(Machine.Load)
         case volumes(VolumeInventory)
+        case ledger(LedgerEvent)
         case machineHealth(MachineHealth)
         /// The machine has another address.
         case moved(address: String, listen: String)
@@ -53,6 +54,15 @@ extension Agent {
         case deleteReport(String)
         case deleteAssignment(String)
     }
+}
+
+package enum LedgerEvent: Equatable, Sendable {
+    /// What an earlier process has saved. It comes right after `start`.
+    case loaded(VolumeLedger)
+    /// The ID of the store that the following events are from.
+    case cluster(UInt64)
+    /// It comes before the task's job begins, and again when that has succeeded.
+    case task(VolumeTask, isDone: Bool)
 }
 
 /// Whether this machine may register. The reasons are for `systemctl status`.
@@ -110,6 +120,9 @@ package enum FileOperation: Equatable, Sendable {
     /// Its result lists the image that was saved for this version of the unit.
     case findImage(of: String, version: String)
     case saveImage(String, of: String, version: String)
+    case saveLedger(VolumeLedger)
+    /// Its result lists the descriptions of those that exist. The named unit's start waits for it.
+    case findVolumes([UnitVolume], before: String?)
     /// Writes `FenceUnits.templates`. Its result lists those that have changed.
     case installFenceUnits
 }

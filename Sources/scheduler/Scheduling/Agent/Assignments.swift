@@ -125,6 +125,7 @@ extension Agent {
             withdrawPull(for: name)
         }
         reconciler.setDesired(name, assignment.desiredUnit)
+        acceptGrants(of: assignment, for: name)
         reports.assign(name, assignment, isJob: reconciler.runtimeOptions(of: name)?.isJob == true)
         // A restored store may have a lock that this machine released after the backup.
         if isFromSnapshot, assignment.target == .gone || isExclusive(name) {

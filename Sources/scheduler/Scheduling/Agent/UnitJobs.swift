@@ -55,9 +55,14 @@ extension Agent {
     }
 
     mutating func finishStart(_ unit: String, at now: Instant) {
+        hasStamps(unit) ? findVolumes(before: unit) : requestStart(unit, at: now)
+    }
+
+    mutating func requestStart(_ unit: String, at now: Instant) {
         guard let start = jobs.pending.removeValue(forKey: unit) else { return }
         // The timer may have fired while the secrets were fetched, or while this process was paused.
-        guard !isExclusive(unit) || fence.mayStart(unit, at: now) else {
+        guard !reconciler.isWithheld(unit), !isExclusive(unit) || fence.mayStart(unit, at: now)
+        else {
             reconciler.startWithdrawn(unit)
             return planSoon()
         }

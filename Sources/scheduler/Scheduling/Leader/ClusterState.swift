@@ -13,6 +13,7 @@ struct ClusterState {
     var controller: Controller
     var monitor: LostMachineMonitor
     var auditor = Auditor()
+    var grants = GrantTable()
     /// The prefixes whose snapshot has not arrived.
     private(set) var unread = Set(Dispatcher.prefixes)
     private(set) var records: [String: MachineRecord] = [:]
@@ -73,7 +74,7 @@ struct ClusterState {
             setAssignment(assignment, of: unit, on: machine)
         case .report(let unit, let machine, let report)?: setReport(report, of: unit, on: machine)
         case .volume(let record, let isStored)?:
-            guard let binding = VolumeBinding(record) else { return }
+            guard let binding = grants.set(record, isStored: isStored) else { return }
             controller.set(binding, isStored: isStored)
         case .volumeTransfer(let key, let value)?:
             if key == volumeCondition.key {
@@ -91,6 +92,21 @@ struct ClusterState {
             controller.reboots.cancellations = transfers.rebootCancellations
         }
         return controller.plan(at: time.now, clock: time.clock)
+    }
+
+    /// The write for a decision. `time` is in nanoseconds since 1970.
+    mutating func operation(for decision: Controller.Decision, at time: UInt64) -> Operation? {
+        switch decision {
+        case .assign(let unit, let machine, _, _):
+            return decision.operation(
+                at: time, machineID: controller.placement.requiredID(of: machine, for: unit),
+                grants: grants.grants(of: unit, on: machine, transfers))
+        case .bind(let binding):
+            let record = grants.record(for: binding, at: time, records)
+            return .put(record.key, record.encoded)
+        case .release, .explain, .noteRollout, .noteRun, .revert, .noteReboot, .unbind:
+            return decision.operation(at: time)
+        }
     }
 
     mutating func setMachine(_ name: String, _ record: MachineRecord?, at now: Instant) {

@@ -39,9 +39,7 @@ extension Dispatcher {
         log(decisions)
         for decision in decisions { prepare(decision) }
         let (marks, conditions) = (state.markRevisions, [leadership, state.volumeCondition])
-        let batches = Batch.batches(decisions, at: time.wall) { machine, unit in
-            state.controller.placement.requiredID(of: machine, for: unit)
-        }
+        let batches = Batch.batches(decisions, at: time.wall) { state.operation(for: $0, at: $1) }
         commits.queue = ArraySlice(batches.map { $0.request(conditions, marks: marks) })
         commitNext()
         state.auditor.start(at: time.now)

@@ -11,6 +11,8 @@ package struct Dispatcher: Core {
     package enum Event: Equatable, Sendable {
         case start
         case store(StoreEvent<Call>)
+        /// The ID of the store that the following events are from.
+        case cluster(UInt64)
         /// Nil: the probe could not be made.
         case probed(Probe, isReached: Bool?)
         case rollouts(RolloutHints)
@@ -108,6 +110,7 @@ package struct Dispatcher: Core {
         switch event {
         case .start: requestLease(at: time.now)
         case .stop: stop()
+        case .cluster(let id): state.grants.cluster = id
         case .rollouts(let new):
             hints = new
             state.controller.set(new)
@@ -205,7 +208,9 @@ package struct Dispatcher: Core {
     private mutating func discardState() {
         let calls = commits.openCalls + state.auditor.reading.map(Call.audit)
         effects += calls.map { .store(.cancel($0)) } + [.store(.unwatchAll)]
+        let cluster = state.grants.cluster
         state = ClusterState(machine: machine, seed: generator.next(), isBalancing: isBalancing)
+        state.grants.cluster = cluster
         state.controller.set(hints)
         commits = Commits()
         nextPlan = .never

@@ -48,7 +48,10 @@ final class AgentShell {
         let runner = CoreRunner(
             Agent(machine: options.machine, record: record, workerRequests: requests), on: loop)
         self.runner = runner
-        store = StoreShell(client) { runner.send(.store($0)) }
+        store = StoreShell(client) {
+            if let id = client.clusterID { runner.send(.ledger(.cluster(id))) }
+            runner.send(.store($0))
+        }
         bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
         let isWorker = keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
         blobs = BlobStore(client, options, isWorker: isWorker, log)
@@ -69,11 +72,13 @@ final class AgentShell {
         }
         conflict = LeasedRecords(client) { _ in }
         memoryTrimmer = MemoryTrimmer(on: loop)
+        volumes.onTask = { runner.send(.ledger(.task($0, isDone: $1))) }
         bus.onDaemon = healthSampler.observe
         healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }
         for unit in saved { volumeSampler.track(unit.name, text: unit.desired.text) }
         runner.send(.start(saved: saved))
+        runner.send(.ledger(.loaded(installer.ledger.load(log))))
     }
 
     private static func openDirectories(
@@ -117,6 +122,7 @@ final class AgentShell {
         case .startPublishing:
             records.resume()
             volumes.start()
+            if runner.core.hasFollowers { volumes.withdrawRebootNotice() }
         case .readClusterID:
             let saved = UnitInstaller.text(at: clusterIDPath)
             runner.send(
@@ -196,6 +202,12 @@ final class AgentShell {
             loadSampler.track(unit, group: $0)
             containerWatcher.set(group: $0, of: unit)
         }
+    }
+
+    /// Call it after `close`.
+    func announceReboot(then done: @escaping () -> Void) {
+        guard runner.core.hasFollowers else { return done() }
+        RebootNotice(client: client, machine: options.machine, log: log).sendIfRebooting(then: done)
     }
 
     /// Exclusive units run for as long as their timers let them, and the next process restarts those.

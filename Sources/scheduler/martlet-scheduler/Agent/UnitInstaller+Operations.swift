@@ -3,6 +3,7 @@ import Placement
 import Records
 import Scheduling
 import SystemdBus
+import UnitFiles
 import Wire
 
 /// The agent's file operations.
@@ -43,6 +44,8 @@ extension UnitInstaller {
             return containers.image(of: unit, version: version).map { [$0] } ?? []
         case .saveImage(let image, let unit, let version):
             try containers.save(image: image, of: unit, version: version)
+        case .saveLedger(let new): try ledger.save(new)
+        case .findVolumes(let volumes, _): return volumes.filter(ledger.exists).map(\.description)
         case .installFenceUnits: return try installFenceUnits(options)
         }
         return []

@@ -17,6 +17,7 @@ struct UnitInstaller {
     private let hostUnitDirectories: [String]
     private let isUser: Bool
     let containers: ContainerFiles
+    let ledger: LedgerFiles
 
     static let maximumFileSize = 2 * UnitFiles.Limits.file
 
@@ -33,6 +34,7 @@ struct UnitInstaller {
             ? ["/etc/systemd/user", "/usr/lib/systemd/user"]
             : ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map { $0 + "/systemd/system" }
         containers = try ContainerFiles(options, runtimeDirectory: runtimeDirectory)
+        ledger = try LedgerFiles(options, runtimeDirectory: runtimeDirectory)
         for folder in [stateDirectory, units, "\(runtimeDirectory)/taken"] {
             try SmallFile.makeFolder(folder)
         }
@@ -106,6 +108,7 @@ struct UnitInstaller {
         }
         try writeCredentials(of: name, UnitSpec(text, of: UnitName(name)).secretMounts)
         if !isUser { try CensusUnit(for: name, in: units).install(text) }
+        try ledger.require(terms.volumes, for: name)
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
         }
@@ -141,6 +144,7 @@ struct UnitInstaller {
         try removeLinks(of: name)
         try containers.remove(name)
         try CensusUnit(for: name, in: units).remove()
+        try ledger.require([], for: name)
         if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
         for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
             try SmallFile.remove(path)

@@ -20,7 +20,10 @@ final class DispatcherShell {
         let core = Dispatcher(
             machine: options.machine, isBalancing: options.isBalancing, seed: Loop.seed())
         runner = CoreRunner(core, on: client.loop)
-        store = StoreShell(client) { [runner] in runner.send(.store($0)) }
+        store = StoreShell(client) { [runner] in
+            if let id = client.clusterID { runner.send(.cluster(id)) }
+            runner.send(.store($0))
+        }
         prober = ReachabilityProber(client)
         controllers = LeaderLoopShell(client, options, log) { [runner] in
             runner.send(.rollouts($0))

@@ -31,10 +31,8 @@ final class VolumeSampler {
         self.loop = loop
         self.publish = publish
         isUser = options.owner == .user
-        let home = Environment.own(["HOME"])["HOME"] ?? ""
-        podmanFolder =
-            (isUser ? home + "/.local/share" : "/var/lib") + "/containers/storage/volumes"
-        stateFolder = isUser ? home + "/.local/state" : "/var/lib"
+        let folders = VolumeFolders(options)
+        (podmanFolder, stateFolder) = (folders.podman, folders.state)
         namesFile = options.data + "/.state-directories"
         savedNames = (UnitInstaller.text(at: namesFile) ?? "").split(separator: "\n").map(
             String.init)

@@ -12,6 +12,8 @@ import Wire
 /// Follows this machine's volume tasks, and performs the effects of `VolumeWorker`.
 final class VolumeShell {
     let departures: VolumeDepartures
+    /// Called before a task's job begins, and again when it has succeeded.
+    var onTask: (VolumeTask, _ isDone: Bool) -> Void = { _, _ in }
     private let client: Client
     private let options: Options
     private let sampler: VolumeSampler
@@ -55,6 +57,8 @@ final class VolumeShell {
         }
     }
 
+    func withdrawRebootNotice() { reports.found(SystemKeys.volumeReports + options.machine.utf8) }
+
     /// The command that answers a sender; nil unless the request has a task's name and secret.
     func receiver(for request: MachineCallRequest, _ session: ExecSession) -> [String]? {
         let name = String(decoding: request.key.dropFirst(tasksKey.count + 1), as: UTF8.self)
@@ -77,6 +81,7 @@ final class VolumeShell {
     private func perform(_ effect: VolumeWorker.Effect) {
         switch effect {
         case .start(let task):
+            onTask(task, false)
             if task.action == .retire { departures.record(task) }
             pull(task.images[...], for: task)
         case .stop(let name):
@@ -112,6 +117,7 @@ final class VolumeShell {
 
     private func finish(_ task: VolumeTask, _ report: VolumeTaskReport) {
         jobs[task.name] = nil
+        if report.done { onTask(task, true) }
         if [.install, .uninstall, .retire].contains(task.action) { sampler.measureSoon() }
         worker.finished(report, at: client.loop.now)
         plan()

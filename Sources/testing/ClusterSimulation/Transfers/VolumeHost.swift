@@ -45,6 +45,7 @@ final class VolumeHost {
         }
         for case .start(let task) in effects {
             let content = node.disk.current
+            node.daemon?.agent.send(.task(task, isDone: false))
             process.after(world.systemd.around(.milliseconds(300))) { [unowned self] in
                 let failure = perform(task, read: content)
                 world.note("\(node.name): \(task.action) \(failure ?? "done")")
@@ -55,6 +56,7 @@ final class VolumeHost {
                 }
                 world.transfer?.step()
                 process.after(.milliseconds(5)) { [unowned self] in
+                    if failure == nil { node.daemon?.agent.send(.task(task, isDone: true)) }
                     worker.finished(
                         .init(name: task.name, done: failure == nil, failure: failure ?? ""),
                         at: process.now)

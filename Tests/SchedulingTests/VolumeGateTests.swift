@@ -1,0 +1,73 @@
+import Scheduling
+import Testing
+import Wire
+
+/// A unit starts neither on a copy that may be outdated, nor without a volume that it has had.
+struct VolumeGateTests {
+    private var harness = AgentHarness()
+
+    /// The unit runs in generation 5 of cluster 1.
+    init() {
+        harness.send(.ledger(.cluster(1)))
+        grant(5, in: 1)
+        #expect(harness.ledger.stamps.map(\.generation) == [5])
+        #expect(harness.takeJobs() == ["start db.service"])
+        harness.volumes = ["state directory 'db'"]
+        harness.run("db.service")
+    }
+
+    private mutating func grant(_ generation: UInt64?, in cluster: UInt64) {
+        let grants = generation.map {
+            [VolumeGrant(name: "db", kind: .stateDirectory, generation: $0, cluster: cluster)]
+        }
+        let assignment = Assignment(
+            text: "[Service]\nStateDirectory=db", target: .running, volumes: grants ?? [])
+        let event = Event(type: .put, kv: AgentHarness.pair("db.service", assignment))
+        harness.send(.store(.update(prefix: AgentHarness.prefix, .changes([event]))))
+    }
+
+    private mutating func expectWait(for words: String) {
+        harness.wait(120)
+        let (jobs, report) = (harness.takeJobs(), harness.report("db.service"))
+        #expect(jobs == [] && report?.hopeless == false && report?.trouble.contains(words) == true)
+    }
+
+    /// A leader of an earlier release gives no generation.
+    @Test(arguments: [6, nil] as [UInt64?])
+    mutating func onlyAnotherGenerationStartsEmpty(_ generation: UInt64?) {
+        harness.volumes = []
+        harness.set("db.service", "failed")
+        grant(5, in: 1)
+        expectWait(for: "has vanished")
+        grant(generation, in: 1)
+        #expect(harness.takeJobs() == ["start db.service"])
+    }
+
+    @Test mutating func aBootWithoutTheStoreWaitsUntilTheVolumeIsBack() {
+        harness.volumes = []
+        harness.reboot(registers: false)
+        expectWait(for: "has vanished")
+        harness.volumes = ["state directory 'db'"]
+        harness.send(.volumes(VolumeInventory()))
+        #expect(harness.takeJobs() == ["start db.service"])
+    }
+
+    @Test mutating func aRestoredAssignmentNeitherStopsNorStartsTheUnit() {
+        harness.send(.ledger(.cluster(2)))
+        grant(3, in: 1)
+        #expect(harness.report("db.service")?.trouble == "")
+        harness.reboot(registers: false)
+        expectWait(for: "known to be the newest")
+        harness.send(.ledger(.cluster(2)))
+        grant(5, in: 2)
+        #expect(harness.takeJobs() == ["start db.service"])
+    }
+
+    @Test func theFileKeepsItsFormat() {
+        let stamp: [UInt8] = [
+            10, 2, 100, 98, 16, 1, 24, 1, 32, 5, 49, 1, 0, 0, 0, 0, 0, 0, 0, 58, 10,
+        ]
+        let file: [UInt8] = [10, 35] + stamp + Array("db.service".utf8) + [80, 1, 88, 1]
+        #expect(VolumeLedger(stamps: harness.ledger.stamps).encoded == file)
+    }
+}

@@ -1,0 +1,156 @@
+import Base
+import ClusterModel
+import Placement
+import Problems
+import Records
+import Testing
+import VolumeControl
+import Volumes
+import Wire
+
+/// The store was restored from a backup that has generation 5 on m1, and a standby copy on m2.
+struct GenerationTests {
+    private let bench = Bench("Standby=1h promote=2h")
+
+    init() {
+        bench.run()
+        setRecord(generation: 5, in: 1)
+        bench.cluster = 2
+        report("m1", .owned, 5, followers: ["m2"])
+        report("m2", .unstamped, exists: false)
+    }
+
+    private var record: VolumeRecord { bench.view.volumes!.first { !$0.abandoned }! }
+
+    private func setRecord(generation: UInt64, in cluster: UInt64) {
+        var record = record
+        record.confirm(generation: generation, in: cluster)
+        bench.apply(.volume(record, isStored: true))
+    }
+
+    private func report(
+        _ name: String, _ tenure: VolumeTenure, _ generation: UInt64 = 0, followers: [String] = [],
+        to successor: String = "", exists: Bool = true, unit: String = "db.service"
+    ) {
+        bench.boot(name)
+        var machine = bench.view.machines[name]
+        let stamp = VolumeStamp(
+            name: "db", kind: .stateDirectory, tenure: tenure, generation: generation,
+            followers: followers, cluster: 1, units: [unit], successor: successor, wasFound: true,
+            exists: exists)
+        machine?.ledger = VolumeLedger(stamps: [stamp], cluster: bench.cluster)
+        bench.apply(.machine(name, machine))
+    }
+
+    private func abandon(use: String? = nil) throws {
+        let change = try Abandonment(
+            .init("db", replacement: use), records: bench.view.volumes!,
+            machines: bench.view.machines, files: [:])
+        for record in change.puts { bench.apply(.volume(record, isStored: true)) }
+        bench.run(2)
+    }
+
+    @Test func anUnchangedVolumeIsConfirmed() {
+        report("m3", .owned, 9, unit: "shop:db.service")
+        bench.run()
+        #expect(bench.home == "m1" && record.doubt == "" && record.cluster == 2)
+        #expect(bench.copies == ["standby m2"])
+    }
+
+    /// The backup may be one of an earlier release.
+    @Test(arguments: [false, true])
+    func thePromotedCopyWinsWhileTheOldMachineIsAway(_ isEarlier: Bool) throws {
+        if isEarlier { setRecord(generation: 0, in: 0) }
+        bench.apply(.machine("m1", nil))
+        report("m2", .owned, 9)
+        bench.run(1)
+        #expect(bench.home == "m2" && bench.copies == [])
+        bench.run()
+        #expect(record.doubt == "" && record.generation == 9)
+        #expect(bench.problems.contains { $0.contains("was on 'm1', which is offline") })
+        report("m1", .owned, 5, followers: ["m2"])
+        bench.run(1)
+        #expect(bench.tasks["m1"]?.map { $0.action == .retire && $0.protects } == [true])
+        #expect(try bench.request.promote(from: "m1").1.role == .diverged)
+    }
+
+    @Test func aSilentFollowerIsAwaitedUntilAnOrder() throws {
+        bench.apply(.machine("m2", nil))
+        bench.run(700)
+        #expect(
+            bench.problems.contains {
+                $0.contains("'m2' has not reported, and may have a newer copy than 'm1'")
+            })
+        #expect(bench.copies == ["standby m2"] && record.bestMachine == "m1")
+        #expect(try !bench.request.isReadyForBackup)
+        try abandon(use: "m1")
+        #expect(record.doubt == "" && !record.chosen)
+        report("m2", .owned, 9)
+        bench.run(1)
+        #expect(bench.home == "m1" && bench.copies.contains("diverged m2"))
+    }
+
+    /// An earlier release leaves a copy without a stamp, or with an outdated one.
+    @Test(arguments: [VolumeTenure.owned, .unstamped, .departed])
+    func copiesThatCannotBeOrderedAreBothNamed(_ tenure: VolumeTenure) {
+        report("m2", tenure, 5)
+        bench.run()
+        #expect(
+            record.doubt.contains("the copy on 'm1' or the copy on 'm2'") && bench.tasks.isEmpty)
+        #expect(throws: RequestError.self) { try bench.request.promote(from: "m2") }
+    }
+
+    @Test func aVolumeThatMovedWithoutItsUnitIsFollowed() {
+        report("m1", .departed, 5, to: "m2", exists: false)
+        report("m2", .departed, to: "m3", exists: false)
+        report("m3", .arrived)
+        bench.run()
+        #expect(bench.view.volumes?.map(\.machine) == ["m3"] && record.doubt == "")
+    }
+
+    @Test func aRecordOfAnEarlierReleaseIsAdopted() {
+        setRecord(generation: 0, in: 0)
+        report("m1", .unstamped)
+        bench.run()
+        #expect(bench.home == "m1" && record.generation > 5 && record.cluster == 2)
+    }
+
+    @Test func aVanishedVolumeIsNotCopiedAndCanStartEmptyInPlace() throws {
+        report("m1", .owned, 5, exists: false)
+        bench.run()
+        #expect(bench.problems.contains { $0.contains("has vanished from 'm1'") })
+        #expect(try bench.request.promote(from: nil).1.machine == "m2")
+        bench.submit(try bench.request.move(to: "m3"))
+        bench.run(2)
+        #expect(bench.last?.reason.contains("does not exist") == true)
+        try abandon()
+        #expect(bench.home == "m1" && record.generation > 5)
+    }
+
+    @Test func onlyABindingWithoutARecordBeginsAGeneration() throws {
+        var table = GrantTable()
+        table.cluster = 1
+        let known = table.set(record, isStored: true)
+        let binding = try #require(known)
+        let kept = table.record(for: binding, at: 0, bench.view.machines)
+        _ = table.set(record, isStored: false)
+        let new = table.record(for: binding, at: 0, bench.view.machines)
+        #expect(kept.generation == 5 && new.generation == 6)
+    }
+
+    @Test func theQuestionNamesTheUnitsThatStop() {
+        #expect(RecoveryNotice(bench.view).lines[1].hasPrefix("'db.service' stops on 'm1'"))
+        bench.apply(.machine("m2", nil))
+        #expect(RecoveryNotice(bench.view).lines[1].contains("waits until 'm2'"))
+    }
+
+    @Test func anAnnouncedRebootDelaysThePromotion() {
+        bench.run(60)
+        bench.announceReboot(of: "m1")
+        bench.apply(.machine("m1", nil))
+        bench.run(590)
+        #expect(bench.home == "m1")
+        bench.run()
+        #expect(bench.home == "m2" && record.generation > 5)
+    }
+}
