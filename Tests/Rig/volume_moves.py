@@ -284,7 +284,7 @@ def test_a_promotion_asks_and_the_old_copy_is_set_aside():
     until("its copy is set aside", lambda: kept_copies("n3", "notes") and not sh("n3", "podman volume ls --quiet"))
     assert lines("n3", kept_copies("n3", "notes")[0]) == last and ("n3", "diverged") in states("notes")
     assert kept_copies("n3", "notes")[0] in problems()["writes-lost"]["cause"]
-    assert "volume-began-again" not in problems()
+    assert "'notes' began again" not in martlet("health", code=None).stdout
 
 
 @slow

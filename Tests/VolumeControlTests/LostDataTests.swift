@@ -43,7 +43,7 @@ struct LostDataTests {
                 "/var/lib/.martlet-copies/db/copy-\(Hex.id(loss.copy))/data"))
         bench.apply(.machine("m1", MachineRecord(id: "installed again")))
         bench.run()
-        #expect(bench.losses.map { $0.cause.hasSuffix("no copy has those writes") } == [true])
+        #expect(bench.losses.map { $0.cause.hasSuffix("no machine of the cluster has them") } == [true])
         #expect(try history().holdsRetention)
         prune()
         #expect(try kinds == [] && !history().holdsRetention)

@@ -38,7 +38,7 @@ extension ClusterView {
             let cause =
                 "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
                 + (copy.map { "those writes are \(place(of: $0, data))" }
-                    ?? "no copy has those writes")
+                    ?? "no machine of the cluster has them")
             return warning(id, .writesLost, data.name, cause, run: prune)
         }
         let (source, command) = remedy(forEmptied: data, copy)
