@@ -478,6 +478,7 @@ let package = Package(
             "cli/ComposeCommands",
             [
                 "Compose", "Projects", "IngressModel", "Problems", "Plans", "Tickets",
+                "VolumeControl", "VolumeFiles", "Volumes",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
@@ -620,7 +621,9 @@ let package = Package(
                 "VolumeControl", "Volumes", "Problems", "Placement", "Records", "ClusterModel",
                 "UnitFiles", "Wire", "Base",
             ]),
-        tests("VolumeFilesTests", ["VolumeFiles", "Daemon", "EventLoop", "Wire", "Base"]),
+        tests(
+            "VolumeFilesTests",
+            ["VolumeFiles", "Volumes", "UnitFiles", "Daemon", "EventLoop", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "Readiness", "UnitFiles", "Base"]),
         tests(
             "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),

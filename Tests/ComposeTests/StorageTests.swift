@@ -72,37 +72,39 @@ import UnitFiles
                 == AttachedFile(path: "run.sh", content: Array("two".utf8), mode: 0o755))
     }
 
-    @Test(
-        arguments: [
-            ([:], "/a"), (["x/": ""], "/a"), (["x/.gitkeep": ""], "/a"),
-            (["x/PG_VERSION": "17"], "/a"),
-            (["x/app.sqlite": ""], "/a"), (["x/a": ""], "/var/lib/mysql"),
-            (["x/a": ""], "/app/uploads"), (["x/a": ""], "/var/mail-state"),
-            (["x/a": ""], "/app/public/system"),
-        ] as [([String: String], String)])
-    func aFolderOfDataBecomesAVolume(files: [String: String], target: String) throws {
-        let converted = try Converted(web: "volumes: ['./x:\(target)']", files: files)
-        try converted.expect("Volume=shop.x:\(target) | !File=")
+    @Test(arguments: [[:], ["x/": ""], ["x/.gitkeep": ""]] as [[String: String]])
+    func anEmptyFolderBecomesAVolume(files: [String: String]) throws {
+        let converted = try Converted(web: "volumes: ['./x:/a']", files: files)
+        try converted.expect("Volume=shop.x:/a | !File=")
         #expect(converted.messages.contains("becomes the volume 'shop.x'"))
+    }
+
+    @Test(arguments: ["data/PG_VERSION", "site/a.conf", "users.json", "app.db"])
+    func whatTravelsHasALatentVolumeWhateverItsName(file: String) throws {
+        let converted = try Converted(
+            web:
+                "scale: 2, ports: ['1:1'], volumes: ['./\(file.prefix { $0 != "/" }):/var/lib/a/']",
+            files: [file: "1"])
+        let unit = try converted.unit()
+        let spec = UnitSpec(unit.text, of: unit.name)
+        #expect(!spec.keepsData && converted.conversion.warnings.isEmpty)
+        #expect(spec.latentVolumes.map(\.kind) == [file.contains("/") ? .podman : .stateDirectory])
     }
 
     @Test func aFolderThatIsAVolumeAlreadyStaysOne() throws {
         let (keys, files) = ("volumes: ['./x:/a']", ["x/a.conf": ""])
-        #expect(try Converted(web: keys, files: files).mounts().count == 1)
-        let later = try Converted(web: keys, files: files, inputs: .init(volumes: ["shop.x"]))
-        try later.expect("Volume=shop.x:/a | !File=")
-        #expect(later.messages.contains("is not copied"))
+        var inputs = ComposeConversion.Inputs(volumes: [UnitVolume(.podman, "shop.x")])
+        try Converted(web: keys, files: files, inputs: inputs).expect("Volume=shop.x:/a | !File=")
+        inputs.latentVolumes = inputs.volumes
+        let written = try Converted(web: keys, files: files, inputs: inputs).unit()
+        #expect(try written == Converted(web: keys, files: files).unit())
     }
 
-    @Test func aDatabaseAmongCodeNeedsItsOwnMount() throws {
-        let files = ["x/manage.py": "", "x/db.sqlite3": "", "x/Thumbs.db": ""]
-        let message = refusal { try Converted(web: "volumes: ['./x:/a']", files: files) }
-        #expect(
-            message.hasPrefix("compose.yaml:2: './x' holds both code and the database 'db.sqlite3'")
-        )
-        let apart = try Converted(
-            web: "volumes: ['./x:/a', './x/db.sqlite3:/a/db.sqlite3']", files: files)
-        #expect(try apart.mounts().map(\.target) == ["/a"] && apart.conversion.warnings.count == 1)
+    @Test func aMountKnowsWhatIsMountedWithinIt() throws {
+        let unit = try Converted(
+            web: "volumes: ['./x:/a', /a/b/c, /ab], tmpfs: /a/t", files: ["x/a": ""]
+        ).unit()
+        #expect(RelativeMount.all(in: UnitFile(unit.text)).map(\.mountPoints) == [["b/c", "t"]])
     }
 
     @Test(arguments: [
@@ -124,12 +126,15 @@ import UnitFiles
     @Test func aReaderSharesTheWritersVolume() throws {
         let converted = try Converted(
             web: "volumes: ['./data:/a:ro']", "  db: {image: db, volumes: ['./data:/b']}",
-            files: ["data/a": ""])
+            files: ["data/a": large])
         try converted.expect("Volume=shop.data:/a:ro")
     }
 
-    @Test func aDatabaseFileIsKeptOnItsMachine() throws {
-        let converted = try Converted(web: "volumes: ['./app.db:/app.db']", files: ["app.db": ""])
+    @Test(arguments: [[:], ["store": ""]] as [[String: String]])
+    func aFileThatIsAVolumeAlreadyStaysOne(files: [String: String]) throws {
+        let converted = try Converted(
+            web: "volumes: ['./store:/app.db']", files: files,
+            inputs: .init(volumes: [UnitVolume(.stateDirectory, "shop.store")]))
         let unit = try converted.unit()
         #expect(UnitSpec(unit.text, of: unit.name).volumes.map(\.kind) == [.stateDirectory])
         #expect(try converted.mounts().isEmpty)
@@ -139,18 +144,20 @@ import UnitFiles
         let paths = ["./a/b", "./a.b", "./ab", "./a b", "../ab", "~/ab", "./volume", "."]
         let keys = paths.enumerated().map { "'\($1):/\($0)/data'" }.joined(separator: ", ")
         let unit = try Converted(web: "volumes: [\(keys)]").unit()
-        let names = UnitSpec(unit.text, of: unit.name).volumes.map(\.name)
+        let names = UnitSpec(unit.text, of: unit.name).withLatentVolumes.volumes.map(\.name)
         #expect(names.count == paths.count && names.allSatisfy { $0.hasPrefix("shop.") })
     }
 
-    @Test func tooMuchIsRefusedWithTheLimit() throws {
+    @Test func whatIsTooLargeToTravelIsCopiedIntoAVolume() throws {
+        let files = ["site/Dockerfile": large]
+        let copied = try Converted(web: "build: site, volumes: ['./site:/a']", files: files)
+        try copied.expect("Volume=shop.site:/a | !File=")
+        #expect(copied.conversion.localVolumes.map { $0.isAttached || $0.isEmpty } == [false])
         let message = refusal {
-            try Converted(web: "volumes: ['./site:/a']", files: ["site/a": large])
+            try Converted(web: "deploy: {mode: global}, volumes: ['./site:/a']", files: files)
         }
-        #expect(
-            message.hasPrefix("compose.yaml:2: service 'web': './site' is larger than the 128 KiB"))
-        let built = try Converted(
-            web: "build: site, volumes: ['./site:/a']", files: ["site/Dockerfile": large])
+        #expect(message.hasPrefix("compose.yaml:2: './site' does not fit into the 128 KiB"))
+        let built = try Converted(web: "build: site, volumes: ['./site:/a:ro']", files: files)
         #expect(built.messages.contains("is not mounted; the service has what its build copies"))
     }
 

@@ -372,3 +372,54 @@ extension ControllerHarness {
         #expect(cluster.places("a").contains(first))
     }
 }
+
+@Suite struct LatentVolumeTests {
+    private var cluster = ControllerHarness.three()
+    private let site = UnitVolume(.podman, "site")
+
+    private var places: [String] { (1...3).flatMap { cluster.places("web@\($0)") } }
+
+    private mutating func deploy(_ options: String, version: Int = 1) throws {
+        let text =
+            "[Container]\nImage=a:\(version)\n[X-Martlet]\nFile=:/site:rw\n\(options)\n"
+            + RelativeMount(site, at: "/site", .owner, mountPoints: []).unitText
+        try cluster.set("web@.service", .init(Edition(text, restarts: 0), target: .running))
+        try cluster.wait(60)
+    }
+
+    private mutating func write(on machine: String, isDraining: Bool = false) throws {
+        try cluster.change(machine) { [site] in
+            ($0.isCordoned, $0.isDraining) = (isDraining, isDraining)
+            $0.volumes = [.init(site, modified: 1)]
+        }
+        try cluster.wait(60)
+    }
+
+    @Test mutating func replicasGatherAtTheFirstWriteAndStay() throws {
+        try deploy("Count=3\nUpdate=surge=1")
+        #expect(Set(places).count == 3 && cluster.bindings.isEmpty)
+        try write(on: "m2")
+        try write(on: "m3")
+        #expect(places == ["m2", "m2", "m2"])
+        try cluster.changeLeader()
+        try deploy("Count=3\nUpdate=surge=1", version: 2)
+        try cluster.lose("m2")
+        #expect(places == ["m2", "m2", "m2"] && cluster.bindings.count == 3)
+    }
+
+    @Test mutating func aUnitThatWroteAsItLeftReturns() throws {
+        try deploy("Count=1")
+        let home = try #require(places.first)
+        cluster.drain(home)
+        try cluster.wait(60)
+        #expect(places.count == 1 && places != [home])
+        try write(on: home, isDraining: true)
+        #expect(places == [home] && cluster.bindings.map(\.machine) == [home])
+    }
+
+    @Test mutating func replicasThatNeedAMachineEachKeepTheirOwn() throws {
+        try deploy("Count=3\nConflicts=web@*.service")
+        try write(on: "m2")
+        #expect(Set(places).count == 3 && Set(cluster.bindings.map(\.machine)).count == 3)
+    }
+}

@@ -17,13 +17,19 @@ def cleanup():
         node(name, "podman", "volume", "prune", "--force")
 
 
-def start(project, services, files=None, **others):
+def create(project, services, files=None, **others):
     folder = FOLDER / project
     folder.mkdir()
     for name, text in (files or {}).items():
+        (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_text(text)
     content = {"services": {name: {"image": PROBE} | keys for name, keys in services.items()}} | others
     (folder / "compose.yaml").write_text(json.dumps(content, ensure_ascii=False).replace("$", "$$"))
+    return folder
+
+
+def start(project, services, files=None, **others):
+    folder = create(project, services, files, **others)
     martlet("compose", "-f", folder / "compose.yaml", "convert", "--output", folder / "units")
     martlet("unit", "start", "--no-block", f"--namespace={project}", *sorted((folder / "units").iterdir()))
 
@@ -93,7 +99,7 @@ def test_what_shares_data_shares_a_machine():
     }
     services["fill"]["volumes"] = ["data:/data", "./app.db:/app.db", "/var/srv/a:/host"]
     services["fail"] = {"command": "sh -c 'echo run >>/data/runs; exit 3'", "restart": "no", "volumes": ["data:/data"]}
-    start("data", services, volumes={"data": None})
+    start("data", services, {"app.db": ""}, volumes={"data": None})
     assert [inside(f"data:web@{number}", "grep", "once", "/data/note") for number in (1, 2)] == ["once\n"] * 2
     assert inside("data:reader", "grep", "host", "/host/note") == "host\n"
     assert inside("data:reader", "cat", "/app.db") == "kept\n"
@@ -103,6 +109,64 @@ def test_what_shares_data_shares_a_machine():
 
     until("the exits are recorded", lambda: ended() == {"data:fill.service": 0, "data:fail.service": 3})
     assert inside("data:web@1", "cat", "/data/runs") == "run\n"
+
+
+def compose(folder, *words, code=0):
+    return martlet("compose", "-f", folder / "compose.yaml", *words, code=code)
+
+
+def volumes(project):
+    """The machine of each current volume, by the first word of its path."""
+    rows = [row for row in query("volume", "list") or [] if row["state"] == "current"]
+    return {row["name"].split(".")[1].split("-")[0]: row["machine"] for row in rows if f"{project}." in row["name"]}
+
+
+def test_relative_mounts_keep_writes_and_get_edits():
+    files = {"site/config": "1\n", "users": "1\n", "data/notes": "1\n", "data/large": "x" * 200_000, "conf": "1\n"}
+    mounts = [f"./{name}:/{name}" for name in ("site", "users", "data", "conf")]
+    folder = create("seeded", {"app": {"command": WAIT, "user": "1000", "volumes": mounts}}, files)
+    compose(folder, "up")
+    inside("seeded:app", "sh", "-c", "echo written | tee -a /site/new /users /data/notes")
+    until("what was written is in volumes", lambda: set(volumes("seeded")) == {"site", "users", "data"})
+    assert "nothing to change" in compose(folder, "up").stdout
+    for name in ("site/config", "data/more", "users"):
+        (folder / name).write_text("edited\n")
+    assert "changed both here and by the service" in compose(folder, "up", "--yes", code=2).stderr
+    compose(folder, "up", "--on-conflict", "keep")
+    found = inside("seeded:app", "cat", "/site/config", "/data/more", "/site/new", "/users", "/data/notes")
+    assert found.split() == ["edited", "edited", "written", "1", "written", "1", "written"]
+    compose(folder, "down", "--volumes", "--yes")
+
+
+@slow
+def test_a_first_write_during_a_drain_is_kept_and_moves():
+    command = ["sh", "-c", "trap 'test -e /tmp/save && echo saved >/site/last; exit 0' TERM; sleep 999 & wait"]
+    keys = {"command": command, "restart": "always", "tmpfs": "/tmp", "volumes": ["./site:/site"]}
+    folder = create("drained", {"app": keys}, {"site/config": "1\n"})
+    compose(folder, "up")
+    home = machine("drained:app@1")
+    inside("drained:app@1", "touch", "/tmp/save")
+    martlet("machine", "drain", home, "--no-block")
+    assert inside("drained:app@1", "cat", "/site/last") == "saved\n"
+    assert volumes("drained") == {"site": home}
+    martlet("machine", "uncordon", home)
+    martlet("volume", "move", "drained:drained.site", "n1" if home == "n2" else "n2")
+    (folder / "site" / "config").write_text("2\n")
+    compose(folder, "up")
+    assert inside("drained:app@1", "cat", "/site/last", "/site/config") == "saved\n2\n"
+    sh(machine("drained:app@1"), "podman volume rm drained.site; systemctl restart drained:app@1 || true")
+    until("it does not start afresh", lambda: "vanished" in martlet("health", code=None).stdout)
+    compose(folder, "down", "--volumes", "--yes")
+
+
+@slow
+def test_a_file_that_outgrows_its_unit_becomes_a_volume():
+    folder = create("grown", {"app": {"command": WAIT, "user": "1000", "volumes": ["./list:/list"]}}, {"list": "1"})
+    for size in (1, 200_000, 3_000_000):
+        (folder / "list").write_text("x" * size)
+        compose(folder, "up", "--timeout", "90s")
+        assert compose(folder, "exec", "app", "stat", "-c", "%s %u", "/list").stdout == f"{size} 1000\n"
+    compose(folder, "down", "--volumes", "--yes")
 
 
 def test_a_container_that_has_exited_is_not_healthy_while_systemd_has_not_seen_it():

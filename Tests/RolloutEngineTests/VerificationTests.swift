@@ -49,6 +49,15 @@ import Wire
         #expect(cluster.rollout.trials == [trial])
     }
 
+    @Test(arguments: ["", "Ephemeral=yes"])
+    mutating func thePlanNamesAPathThatIsLeftBehind(option: String) {
+        cluster.run("one.service", option + "\n[Service]\nBindPaths=/srv/%p /run/a", on: ["m3"])
+        let isNamed = cluster.plan().warnings.contains {
+            $0.hasPrefix("'one.service' leaves its data in '/srv/one' behind on 'm3'")
+        }
+        #expect(isNamed == option.isEmpty)
+    }
+
     @Test mutating func aSingleUnitMovesForItsTrialAndIsNotTriedTwice() throws {
         cluster.run("one.service", "[X-Lifecycle]\nOverlap=no", on: ["m3"])
         #expect(

@@ -36,7 +36,7 @@ package struct ComposeDownVerb: Verb {
         let client = ProjectClient(try project.name(session), session)
         let before = try client.read()
         let services = before.projects[client.name]?.services ?? []
-        let names = before.projects[client.name]?.volumes ?? []
+        let names = before.volumeEntries(ofProject: client.name)
         if volumes, !names.isEmpty {
             _ = try plan(client, before)
             try session.confirm(yes, "delete \(Formatting.names(names)) with all data".printable)

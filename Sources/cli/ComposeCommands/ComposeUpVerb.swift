@@ -8,6 +8,7 @@ internal import EventLoop
 internal import Plans
 internal import Projects
 internal import UnitFiles
+package import Volumes
 internal import Wire
 
 package struct ComposeUpVerb: Verb {
@@ -39,6 +40,11 @@ package struct ComposeUpVerb: Verb {
     @Flag(help: "Do not wait for the deployment.") package var noBlock = false
     @Flag(help: "Do not ask before a service starts without a volume that it has now.")
     package var yes = false
+    @Option(
+        help: ArgumentHelp(
+            "What happens to a file in a relative mount's volume that was also changed or deleted "
+                + "here. Default: ask.", valueName: "choice"))
+    package var onConflict: MountMerge.Choice?
     /// Docker's flags for what this command does anyway.
     @Flag(name: [.short, .long], help: .hidden) package var detach = false
     @Flag(help: .hidden) package var build = false
@@ -54,28 +60,49 @@ package struct ComposeUpVerb: Verb {
         draft.removesOrphans = removeOrphans
         // A build can take long, so whatever else can fail comes first.
         try confirm(draft.plan(isQuiet: false), session)
+        let question = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
+        let mounts = try MountDelivery(draft.localVolumes, client, question)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
-        var plan = try draft.plan()
-        if !dryRun {
-            var isFirst = true
-            try session.commit("deploy project '\(project.name)'") { () throws(CommandError) in
-                if !exchange(&isFirst, with: false) { plan = try draft.plan() }
-                return plan.writes
-            }
-            if !plan.writes.isEmpty {
-                client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
-            }
-        }
+        let plan = try begin(&draft, mounts, client)
         show(plan, of: project, session)
         guard !dryRun, !noBlock else {
             if session.isJSON { session.print(json(plan, project.name, [])) }
             return
         }
         if plan.record.isActive { try client.follow(plan.record) }
+        // The first write to a mount may have come after the comparison, and kept the old files.
+        let late = try MountDelivery(mounts.latent, client, question)
+        if !late.editedServices.isEmpty {
+            draft.named = []
+            try client.follow(begin(&draft, late, client).record)
+        }
         try showRuns(client, session)
         let domains = try DomainWait(client).run()
         session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
+    }
+
+    /// Sends the files, and stores the deployment.
+    private func begin(
+        _ draft: inout DeploymentDraft, _ mounts: MountDelivery, _ client: ProjectClient
+    )
+        throws(CommandError) -> DeploymentPlan
+    {
+        draft.edited = mounts.editedServices
+        var (plan, isFirst) = (try draft.plan(), true)
+        for step in mounts.summary {
+            client.session.note("this \(dryRun ? "would" : "will") \(step)")
+        }
+        guard !dryRun else { return plan }
+        try mounts.send(for: plan)
+        try client.session.commit("deploy project '\(client.name)'") { () throws(CommandError) in
+            if !exchange(&isFirst, with: false) { plan = try draft.plan() }
+            return plan.writes
+        }
+        if !plan.writes.isEmpty {
+            client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
+        }
+        return plan
     }
 
     private func showRuns(_ client: ProjectClient, _ session: CommandContext) throws(CommandError) {
@@ -88,6 +115,10 @@ package struct ComposeUpVerb: Verb {
     }
 
     private func confirm(_ plan: DeploymentPlan, _ session: CommandContext) throws(CommandError) {
+        if let warning = plan.unkeptWrites {
+            session.note("warning: \(warning.printable)")
+            try session.confirm(yes || dryRun, "deploy without keeping those writes")
+        }
         let services = plan.startsWithoutData.joined(separator: ", and ").printable
         guard !services.isEmpty else { return }
         session.note("warning: this starts \(services). The data stays on its machine, unused")

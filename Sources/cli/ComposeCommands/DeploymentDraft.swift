@@ -12,11 +12,16 @@ internal import Wire
 /// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
 struct DeploymentDraft {
     var removesOrphans = false
+    /// The services in whose volumes files are edited.
+    var edited: Set<String> = []
+    /// Those of the services to deploy, as of the last plan.
+    private(set) var localVolumes: [ComposeConversion.LocalVolume] = []
     private let project: ComposeProject
     private let client: ProjectClient
     /// The services to deploy.
     private var selected: Set<String>
-    private let named: Set<String>
+    /// The services that run again if they have ended.
+    var named: Set<String>
     private var secrets: [(name: String, value: [UInt8])] = []
     private var images: [String: String] = [:]
 
@@ -78,16 +83,18 @@ struct DeploymentDraft {
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
         let inputs = ComposeConversion.Inputs(
             images: images, secrets: request.secrets.names,
-            volumes: view.volumeNames(ofProject: project.name))
+            volumes: view.volumes(ofProject: project.name),
+            latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
-        let units = try (isQuiet ? reporting(session, convert) : project.convert(inputs, session))
-            .units
-        request.services = units.map(DeploymentRequest.Service.init)
+        let conversion =
+            try isQuiet ? reporting(session, convert) : project.convert(inputs, session)
+        request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
-        request.named = named
+        (request.named, request.edited) = (named, edited)
         request.select(selected)
         selected = Set(request.services.map(\.name))
+        localVolumes = conversion.localVolumes.filter { !selected.isDisjoint(with: $0.services) }
         let plan = try planned { () throws(PlanRefusal) in
             try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
         }

@@ -19,7 +19,13 @@ extension Workstation {
         let input = session.terminal.input
         self.init(
             directory: directory, environment: environment, kind: Workstation.kind(of:),
-            read: { Workstation.read($0, limit: $1, input: input) }, names: Workstation.names(in:))
+            read: { Workstation.read($0, limit: $1, input: input) }, names: Workstation.names(in:),
+            privateOwner: Workstation.privateOwner(of:))
+    }
+
+    private static func privateOwner(of path: String) -> UInt32? {
+        var facts = stat()
+        return unsafe stat(path, &facts) == 0 && facts.st_mode & 0o077 == 0 ? facts.st_uid : nil
     }
 
     private static func kind(of path: String) -> FileKind {

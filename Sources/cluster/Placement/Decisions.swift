@@ -9,6 +9,7 @@ extension Placement {
         vanished.removeAll { now.since($0) >= Limits.storm }
         learn()
         var decisions: [Decision] = []
+        LatentVolumes.update(&self, &decisions)
         adoptUnits(&decisions)
         while let job = alarms.pop(until: now) { ring(job, at: now) }
         wake(at: now)

@@ -123,6 +123,7 @@ package struct Placement: Equatable, Sendable {
     var kinds = Kinds()
     var rules = Rules()
     var volumeTable = VolumeTable()
+    var latentVolumes = LatentVolumes()
     var hints = RolloutHints()
     var completions = Completions()
     /// Units with data that may have an assignment and no binding.
@@ -272,7 +273,9 @@ package struct Placement: Equatable, Sendable {
         var desired = desired
         if completions.covers(jobs[job].name, desired.version) { desired.target = nil }
         let isTooCostly = jobs[job].family.map { families[Int($0)].isTooCostly } ?? false
-        let spec = isTooCostly ? desired.unitSpec : desired.unitSpec.resolved(for: jobs[job].name)
+        var spec = isTooCostly ? desired.unitSpec : desired.unitSpec.resolved(for: jobs[job].name)
+        latentVolumes.set(spec, of: jobs[job].name)
+        if !spec.latentVolumes.isEmpty { spec = volumeTable.completing(spec) }
         if jobs[job].usesServiceChecks != spec.usesServiceChecks {
             jobs[job].usesServiceChecks = spec.usesServiceChecks
             for assignment in jobs[job].assignments { put(assignment, of: job) }
@@ -313,7 +316,7 @@ package struct Placement: Equatable, Sendable {
             let host = machines.known(machine), let assignment = jobs[job].assignments[on: host],
             assignment.usesCapacity
         else { return }
-        weigh(job, assignment, as: kind(unitSpec, unit))
+        weigh(job, assignment, as: kind(volumeTable.completing(unitSpec), unit))
         turn(job)
     }
 

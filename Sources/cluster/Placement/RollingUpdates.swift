@@ -136,7 +136,8 @@ extension Controller {
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
-        let maySurge = name.isTemplate && unitSpec.lifecycle.surges
+        let maySurge =
+            name.isTemplate && placement.volumeTable.completing(unitSpec).lifecycle.surges
         let surplus = maySurge && !left.isEmpty && !isWayBack ? policy.surge : 0
         if surplus == 0 { policy.surge = 0 }
         var rollout = Rollout(

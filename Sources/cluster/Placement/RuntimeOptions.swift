@@ -61,8 +61,8 @@ package struct RuntimeOptions: Equatable, Sendable {
             unitSpec.usesServiceChecks || isWatched
             ? HealthPolicy(servicesOf: file, watchesContainer: isWatched) : unitSpec.health
         secrets = unitSpec.secrets
-        if unitSpec.keepsData {
-            let named = unitSpec.volumes.map { $0.resolved(for: name) }
+        if unitSpec.withLatentVolumes.keepsData {
+            let named = unitSpec.withLatentVolumes.volumes.map { $0.resolved(for: name) }
             volumes = named.isEmpty ? [UnitVolume(.sticky, name.description)] : named
         }
         image = UnitImage(unitSpec, text: text, of: name)

@@ -49,6 +49,7 @@ extension Placement {
         let known = volumeTable.bindings(of: jobs[job].name)
         for volume in volumes(of: job, as: jobs[job].kind!)
         where !known.contains(where: { $0.volume == volume }) {
+            if latentVolumes.isShared(volume, with: jobs[job].name, volumeTable) { continue }
             let users = jobs[job].assignments.filter { assignment in
                 guard assignment.isAssigned, let kind = assignment.kind else { return false }
                 // The copy of a cache or a global unit gives way to one that others keep.

@@ -2,7 +2,7 @@ internal import Base
 internal import ClusterModel
 internal import Plans
 internal import Records
-internal import UnitFiles
+package import UnitFiles
 internal import Volumes
 internal import Wire
 
@@ -13,17 +13,17 @@ extension DeploymentPlan {
         entries.filter { entry in
             guard entry.action == "add", let text = entry.wanted?.text else { return false }
             let spec = UnitSpec(text, of: entry.name)
-            return spec.volumes.isEmpty && !spec.isJob
+            return spec.volumes.isEmpty && spec.latentVolumes.isEmpty && !spec.isJob
         }.map(\.service.name)
     }
 
     /// A phrase for each service that would start without a volume that it has, and that no other service
     /// goes on using. That takes the operator's confirmation.
     package var startsWithoutData: [String] {
-        let kept = entries.flatMap { $0.volumes(in: $0.wanted) }
+        let kept = entries.flatMap { $0.volumes(in: $0.wanted, existing) }
         let staying = Set(entries.filter { $0.wanted != nil }.map(\.service.name))
         return entries.filter { staying.contains($0.service.name) }.flatMap { entry in
-            entry.volumes(in: entry.stored).filter { !kept.contains($0) }.map {
+            entry.volumes(in: entry.stored, existing).filter { !kept.contains($0) }.map {
                 "'\(entry.service.name)' without its \($0)"
             }
         }.withoutRepeats
@@ -48,10 +48,40 @@ extension DeploymentPlan {
         }
     }
 
+    /// Why what is written to a new relative mount may be lost. That takes the operator's confirmation.
+    package var unkeptWrites: String? {
+        guard let machine = forgetfulMachine else { return nil }
+        for entry in entries {
+            let old = ((try? FileMount.all(in: UnitFile(entry.stored?.text ?? ""))) ?? []).map(
+                \.target)
+            let new = RelativeMount.attached(in: UnitFile(entry.wanted?.text ?? ""))
+            guard let mount = new.first(where: { $0.access != .reader && !old.contains($0.target) })
+            else { continue }
+            return "'\(machine)' runs an earlier release or a scheduler with --user, so what "
+                + "'\(entry.service.name)' writes to '\(mount.target)' there is lost at each restart. "
+                + "Add ':ro' if it only reads that"
+        }
+        return nil
+    }
+
+    /// The files of the units that have the volume, and of those that share any other with these.
+    package func units(tiedTo volume: UnitVolume) -> [String: String] {
+        let volumes = entries.map { $0.volumes(in: $0.wanted, existing) }
+        var (units, open) = ([String: String](), [volume])
+        while let next = open.popLast() {
+            for (entry, own) in zip(entries, volumes)
+            where own.contains(next) && units[entry.service.unit] == nil {
+                units[entry.service.unit] = entry.wanted?.text
+                open += own
+            }
+        }
+        return units
+    }
+
     /// Docker would give the service that volume. Here it would get an empty one on another machine.
     func refuseForeignVolumes(in project: String, _ records: [VolumeRecord]) throws(PlanRefusal) {
         for entry in entries where entry.action != nil {
-            for volume in entry.volumes(in: entry.wanted) {
+            for volume in entry.volumes(in: entry.wanted, existing) {
                 let owners = records.filter {
                     !$0.abandoned && !$0.isUnclaimed && $0.volume == volume
                 }.map(
@@ -69,8 +99,10 @@ extension DeploymentPlan {
 
 extension DeploymentPlan.Entry {
     /// Those of its first instance.
-    fileprivate func volumes(in state: ProjectUnitState?) -> [UnitVolume] {
-        UnitSpec(state?.text ?? "", of: name).volumes.map {
+    fileprivate func volumes(in state: ProjectUnitState?, _ existing: Set<UnitVolume>)
+        -> [UnitVolume]
+    {
+        UnitSpec(state?.text ?? "", of: name).keeping(where: existing.contains).volumes.map {
             $0.resolved(for: name.isTemplate ? name.instance(1) : name)
         }
     }

@@ -28,7 +28,8 @@ package struct DeploymentPlan {
 
         private static func settings(_ text: String) -> [String: [String]] {
             Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }) {
-                $0.section.hasPrefix("X-File") ? "File" : $0.key
+                $0.section == RelativeMount.section
+                    ? "Volume" : $0.section.hasPrefix("X-File") ? "File" : $0.key
             }.mapValues { $0.map { "\($0.section) \($0.value)" } }
         }
 
@@ -56,6 +57,10 @@ package struct DeploymentPlan {
     private let keys: ProjectKeys
     private let previous: ProjectRecord
     private let view: ClusterView
+    /// The project's volumes before this deployment.
+    let existing: Set<UnitVolume>
+    /// A machine that would give each start a fresh copy of a relative mount.
+    let forgetfulMachine: String?
 
     /// `id` is random, and `now` counts from 1970.
     package init(_ request: DeploymentRequest, _ view: ClusterView, id: UInt64, at now: Instant)
@@ -64,22 +69,25 @@ package struct DeploymentPlan {
         keys = ProjectKeys(project: request.project)
         previous = view.projects[request.project] ?? ProjectRecord(phase: .deployed)
         (self.view, record) = (view, previous)
+        existing = view.volumes(ofProject: request.project)
+        forgetfulMachine = view.machines.filter { !$0.value.keepsMounts }.keys.min()
         try checkCluster()
         let judge = ServiceJudge(view)
         entries = request.services.map {
             entry(for: $0, isNamed: request.named.contains($0.name), judge)
         }
         restartDependents(request)
+        restartEdited(request)
         addOthers(request, judge)
         try findReplaced()
         try refuseForeignVolumes(in: request.project, view.volumes ?? [])
         try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
-        guard !isSettled(judge) else { return }
+        guard !isSettled(judge) || !request.edited.isEmpty else { return }
         record = ProjectRecord(
             version: previous.version + 1, phase: .deploying, services: entries.map(\.service),
             since: now.nanoseconds, secrets: previous.secrets, id: id,
-            volumes: request.volumes(after: previous.volumes))
+            volumes: request.volumes(after: view.volumeEntries(ofProject: request.project)))
         try write(request.secrets)
     }
 
@@ -152,7 +160,9 @@ package struct DeploymentPlan {
             run.ended != 0 || run.isService, isNamed || !run.failed.isEmpty
         {
             // It starts anyway, so it takes what was held back from it.
-            if run.isService { (wanted.text, wanted.count) = (request.text, 0) }
+            if run.isService || !spec.latentVolumes.isEmpty {
+                (wanted.text, wanted.count) = (request.text, 0)
+            }
             wanted.restarts += 1
         }
         var entry = entry(service, request.unit, wanted: wanted, judge)
@@ -160,14 +170,14 @@ package struct DeploymentPlan {
         return entry
     }
 
-    /// Another number of instances alone restarts none. Nor does an `[X-Lifecycle]` that changes
-    /// nothing, or that would run again what has ended.
+    /// Another number of instances alone restarts none. Nor does an `[X-Lifecycle]` or `[X-Mounts]`
+    /// that changes nothing, or that would run again what has ended.
     private func mayKeep(
         _ stored: ProjectUnitState, for request: DeploymentRequest.Service, _ spec: UnitSpec
     ) -> Bool {
         let settings = [stored.text, request.text].map { text in
             UnitFile(text).settings.filter {
-                $0.section != LifecycleOptions.section
+                ![LifecycleOptions.section, RelativeMount.section].contains($0.section)
                     && ($0.section, $0.key) != ("X-Martlet", "Count")
             }.map { [$0.section, $0.key, $0.value] }
         }
@@ -175,13 +185,27 @@ package struct DeploymentPlan {
         kept.count = spec.count
         let hasEnded =
             view.jobState(of: request.unit.description) != nil && spec.lifecycle.ending != .never
-        return settings[0] == settings[1] && (kept.lifecycle == spec.lifecycle || hasEnded)
+        let mounts = [stored.text, request.text].map { RelativeMount.attached(in: UnitFile($0)) }
+        let hasRun = spec.schedule == nil && view.jobState(of: request.unit.description) != nil
+        return settings[0] == settings[1] && (mounts[0] == mounts[1] || hasRun)
+            && (kept.lifecycle == spec.lifecycle || hasEnded)
     }
 
     private mutating func restartDependents(_ request: DeploymentRequest) {
         let updated = Set(entries.filter { $0.action == "update" }.map(\.service.name))
         for (index, service) in request.services.enumerated()
         where entries[index].action == nil && service.restartsWith.contains(where: updated.contains)
+        {
+            entries[index].wanted?.restarts += 1
+        }
+    }
+
+    private mutating func restartEdited(_ request: DeploymentRequest) {
+        for (index, service) in request.services.enumerated()
+        where request.edited.contains(service.name)
+            && [nil, "scale"].contains(entries[index].action)
+            && !UnitSpec(service.text, of: service.unit).isJob
+            && view.jobState(of: service.unit.description) == nil
         {
             entries[index].wanted?.restarts += 1
         }
@@ -208,12 +232,13 @@ package struct DeploymentPlan {
 
     private mutating func findReplaced() throws(PlanRefusal) {
         for old in entries where old.wanted == nil || orphans.contains(old.service.name) {
-            let theirs = UnitSpec((old.stored ?? old.before)?.text ?? "", of: old.name)
+            let theirs = UnitSpec((old.stored ?? old.before)?.text ?? "", of: old.name).keeping(
+                where: existing.contains)
             let ports = Set(theirs.ports).subtracting(theirs.optionalPorts)
             for (index, new) in entries.enumerated() where new.name != old.name && new.action != nil
             {
                 guard let wanted = new.wanted else { continue }
-                let ours = UnitSpec(wanted.text, of: new.name)
+                let ours = UnitSpec(wanted.text, of: new.name).keeping(where: existing.contains)
                 let shared = ours.volumes.first(where: theirs.volumes.contains)
                 let stopsFirst = new.service.name == old.service.name && !ours.lifecycle.overlaps
                 if old.wanted == nil,

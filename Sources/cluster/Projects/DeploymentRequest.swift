@@ -31,6 +31,8 @@ package struct DeploymentRequest {
     package var removesOrphans = false
     /// The services that the operator has named. Those that have ended run again.
     package var named: Set<String> = []
+    /// The services in whose volumes files have been edited. They restart, unless they have ended.
+    package var edited: Set<String> = []
     package var secrets = ProjectSecrets()
 
     package init(_ project: String, _ services: [Service]) {

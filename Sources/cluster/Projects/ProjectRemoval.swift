@@ -24,7 +24,8 @@ package struct ProjectRemoval {
             services: next.services.map {
                 ProjectService(
                     name: $0.name, unit: $0.unit, dependencies: $0.dependencies, change: .remove)
-            }, since: now.nanoseconds, secrets: next.secrets, id: id, volumes: next.volumes)
+            }, since: now.nanoseconds, secrets: next.secrets, id: id,
+            volumes: view.volumeEntries(ofProject: project))
         writes = [view.write(next, ProjectKeys(project: project))]
     }
 }

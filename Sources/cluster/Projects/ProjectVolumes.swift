@@ -1,7 +1,7 @@
 package import ClusterModel
 package import Plans
 package import Records
-internal import UnitFiles
+package import UnitFiles
 internal import Volumes
 internal import Wire
 
@@ -29,7 +29,9 @@ package struct ProjectVolumes {
     /// Throws if a unit outside the project names one of them.
     package init(of project: String, _ view: ClusterView) throws(PlanRefusal) {
         let record = view.projects[project] ?? ProjectRecord()
-        let volumes = record.volumes.compactMap { UnitVolume(entry: $0, inProject: project) }
+        let volumes = view.volumeEntries(ofProject: project).compactMap {
+            UnitVolume(entry: $0, inProject: project)
+        }
         let all = (view.volumes ?? []).filter { $0.volume.map(volumes.contains) == true }
         (keys, self.view) = (ProjectKeys(project: project), view)
         records = all.filter { $0.namespace == project }
@@ -106,11 +108,37 @@ extension UnitVolume {
 }
 
 extension ClusterView {
-    /// The names of the volumes that the project has, or that its namespace has records of.
-    package func volumeNames(ofProject project: String) -> Set<String> {
-        let own = (projects[project]?.volumes ?? []).compactMap {
+    /// The volumes that the project has, or that its namespace has records of.
+    package func volumes(ofProject project: String) -> Set<UnitVolume> {
+        let own = volumeEntries(ofProject: project).compactMap {
             UnitVolume(entry: $0, inProject: project)
         }
-        return Set(own.map(\.name) + (volumes ?? []).filter { $0.namespace == project }.map(\.name))
+        return Set(own + (volumes ?? []).filter { $0.namespace == project }.compactMap(\.volume))
+    }
+
+    /// `ProjectRecord.volumes`, and the relative mounts that have become volumes since it was written.
+    package func volumeEntries(ofProject project: String) -> [String] {
+        let written = latentVolumes(ofProject: project).filter {
+            !machines(with: $0, ofProject: project).isEmpty
+        }
+        let entries = written.compactMap { $0.entry(inProject: project) }
+        return Set((projects[project]?.volumes ?? []) + entries).sorted()
+    }
+
+    package func latentVolumes(ofProject project: String) -> [UnitVolume] {
+        (projects[project]?.services ?? []).flatMap {
+            RelativeMount.attached(in: UnitFile(desiredStates[$0.unit]?.text ?? "")).map(\.volume)
+        }
+    }
+
+    /// Those with a current copy. A volume that is new, or of a global service, has no record.
+    package func machines(with volume: UnitVolume, ofProject project: String) -> [String] {
+        let records = (volumes ?? []).filter { $0.namespace == project && $0.volume == volume }
+        guard records.isEmpty else {
+            return Set(records.filter { !$0.abandoned }.map(\.machine)).sorted()
+        }
+        return machines.keys.sorted().filter { name in
+            machines[name]?.inventory?.volumes.contains { $0.volume == volume } == true
+        }
     }
 }

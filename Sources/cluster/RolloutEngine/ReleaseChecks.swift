@@ -109,6 +109,9 @@ extension RolloutPlan {
                 "'\(unit)' switches to its standby copy on '\(target)' before '\(name)' reboots, and is down while it restarts"
             )
         }
+        var (specs, moved) = (SpecCache(view), entry.switches.map(\.unit))
+        for case .moves(let unit, _) in entry.moves { moved.append(unit) }
+        warnings += moved.compactMap { specs.warning(aboutMoving: $0, from: name) }
         for move in entry.moves {
             switch move {
             case .moves(let unit, _) where entry.outages.contains(unit):

@@ -32,7 +32,7 @@ package struct VolumeGroup: Equatable, Sendable {
         guard files.values.contains(where: { $0.contains("Standby") }) else { return [] }
         let records = files.flatMap { unit, text -> [VolumeRecord] in
             guard let name = try? UnitName(unit) else { return [] }
-            return UnitSpec(text, of: name).volumes.map {
+            return UnitSpec(text, of: name).withLatentVolumes.volumes.map {
                 VolumeRecord(
                     name: $0.resolved(for: name).name, kind: VolumeKind($0.kind), unit: unit)
             }

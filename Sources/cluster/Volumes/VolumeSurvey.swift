@@ -65,6 +65,19 @@ package struct VolumeSurvey: Equatable, Sendable {
         return inventory
     }
 
+    /// Lists a new volume ahead of its measurement, and returns the inventory if that has changed it.
+    /// `time` counts from 1970.
+    package mutating func add(_ volume: UnitVolume, at time: Instant) -> VolumeInventory? {
+        guard let known = published, !known.truncated,
+            !known.volumes.contains(where: { $0.volume == volume })
+        else { return nil }
+        published?.volumes.append(
+            VolumeUsage(
+                name: volume.name, kind: VolumeKind(volume.kind),
+                modified: time.nanoseconds / 1_000_000_000))
+        return published
+    }
+
     /// Each line is "SIZE\tTIME\tPATH\0".
     private static func figures(in output: String) -> [String: (UInt64, UInt64)] {
         var figures: [String: (UInt64, UInt64)] = [:]

@@ -20,7 +20,9 @@ struct VolumeTies {
             guard specs[unit] == nil, let name = try? UnitName(unit),
                 let text = files.value(ofUnit: unit)
             else { continue }
-            let spec = UnitSpec(text, of: name)
+            let spec = UnitSpec(text, of: name).keeping { volume in
+                records.contains { $0.volume == volume }
+            }
             specs[unit] = spec
             for other in spec.machineOf.map(\.description) {
                 neighbours[unit, default: []].append(other)

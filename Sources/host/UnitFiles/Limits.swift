@@ -44,4 +44,6 @@ package enum Limits {
     package static let attempts = 1_000
     /// Of a policy.
     package static let longestTime = Instant.Span.seconds(30 * 86_400)
+    /// The entries of `[X-Mounts]`.
+    static let relativeMounts = 256
 }

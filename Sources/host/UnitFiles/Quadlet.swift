@@ -189,10 +189,11 @@ package struct Quadlet {
     }
 
     /// The input of podman's generator. `hostPorts` has the allocated ports by section, and
-    /// `sources` is the directory in which the agent keeps the submitted files.
+    /// `sources` is the directory in which the agent keeps the submitted files. `scheduler` is the
+    /// path of martlet-scheduler, if that keeps the writes to relative mounts.
     package func source(
         hostPorts: [String: UInt16], address: UnitAddress? = nil,
-        sources: String = "%t/systemd/martlet/quadlets"
+        sources: String = "%t/systemd/martlet/quadlets", scheduler: String? = nil
     ) -> String {
         // For a port without a host port, podman would choose a second one beside the agent's.
         let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
@@ -231,7 +232,7 @@ package struct Quadlet {
         lines += publicPublications.map { ("Container", "PublishPort=\($0)") }
         if let address { lines.append(("Container", "Network=\(address.network)")) }
         lines = drain(spec, container: container) + lines
-        lines += additions(spec, container: container, sources: sources)
+        lines += additions(spec, container: container, sources: sources, scheduler: scheduler)
         var (text, current) = ("", "")
         for (section, line) in Quadlet.avoidingDiscovery(lines) {
             if section != current { text += "[\(section)]\n" }
@@ -274,12 +275,12 @@ package struct Quadlet {
         ]
     }
 
-    private func additions(_ spec: UnitSpec, container: String, sources: String)
+    private func additions(_ spec: UnitSpec, container: String, sources: String, scheduler: String?)
         -> [(section: String, line: String)]
     {
         var additions = QuadletAdditions(container: container)
         additions.add(spec.secretMounts)
-        additions.add(filesOf: file, sources: sources)
+        additions.add(filesOf: file, sources: sources, scheduler: scheduler)
         // A oneshot service is active only after its container has ended.
         if file.containerCheck != nil, !spec.isJob, file.value("Service", "Type") != "oneshot" {
             additions.addHealthReport(

@@ -36,20 +36,27 @@ struct QuadletAdditions {
         }
     }
 
-    /// `sources` is the directory in which the agent keeps the submitted files.
-    mutating func add(filesOf file: UnitFile, sources: String) {
-        guard file.settings.contains(where: \.isFileOption) else { return }
-        addFolder()
-        // The helper reads the same text, and fails the start if that is not valid.
-        let source = UnitWords.quote("\(sources)/%n")
-        lines.append(
-            ("Service", "ExecStartPre=\(ContainerPaths.helper) unpack \(source) %t/\(folder)/files")
-        )
+    /// `sources` is the directory in which the agent keeps the submitted files. `scheduler` is the
+    /// program that keeps what is written to relative mounts; without it, each start gets fresh copies.
+    mutating func add(filesOf file: UnitFile, sources: String, scheduler: String?) {
+        let paths = UnitWords.quote("\(sources)/%n") + " %t/\(folder)/files"
+        let kept = scheduler == nil ? [] : RelativeMount.all(in: file).map(\.target)
+        if file.settings.contains(where: \.isFileOption) {
+            addFolder()
+            // The helper reads the same text, and fails the start if that is not valid.
+            lines.append(("Service", "ExecStartPre=\(ContainerPaths.helper) unpack \(paths)"))
+        }
         for mount in (try? FileMount.all(in: file)) ?? [] {
-            let options =
-                (mount.isReadOnly ? "ro" : "rw") + ",exec" + (mount.needsContainerOwner ? ",U" : "")
+            let changesOwner = mount.needsContainerOwner && !kept.contains(mount.target)
+            let options = (mount.isReadOnly ? "ro" : "rw") + ",exec" + (changesOwner ? ",U" : "")
             addVolume("files/\(mount.copyName)", at: mount.target, options)
         }
+        guard let scheduler, !kept.isEmpty else { return }
+        // A write during the stop is found before the unit counts as stopped.
+        lines += [
+            ("Service", "ExecStartPre=\(scheduler) mounts prepare %n \(paths)"),
+            ("Service", "ExecStopPost=-\(scheduler) mounts check"),
+        ]
     }
 
     /// For `Check=container`. The helper stays in the unit's cgroup, and ends with the container.

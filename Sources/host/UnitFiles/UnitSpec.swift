@@ -49,6 +49,10 @@ package struct UnitSpec: Equatable, Sendable {
     /// The podman volumes and state directories that the file names. In a template, their names
     /// may have `%i`.
     package var volumes: [UnitVolume] = []
+    /// The volumes that its relative mounts become when they are written to; see `keeping`.
+    package var latentVolumes: [UnitVolume] = []
+    /// The writable paths of its machine that it mounts.
+    private var hostPaths: [String] = []
     /// The data in `volumes` may be left behind.
     package var isEphemeral = false
     package var standby: StandbyPolicy?
@@ -91,7 +95,9 @@ package struct UnitSpec: Equatable, Sendable {
         let implied = quadlet?.impliedOptions ?? []
         let options = file.settings.filter(\.isSchedulingOption) + implied
         read(options, of: name, &faults)
-        volumes = UnitMounts(file).volumes
+        let mounts = UnitMounts(file)
+        (volumes, hostPaths) = (mounts.volumes, mounts.hostPaths.map(\.path))
+        latentVolumes = RelativeMount.attached(in: file).map(\.volume)
         lifecycleOptions = LifecycleOptions(file, of: name, surges: update.surge > 0, &faults)
         optionalPorts = quadlet?.optionalPorts ?? []
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
@@ -123,6 +129,12 @@ package struct UnitSpec: Equatable, Sendable {
         !isGlobal && (sticky == .forever || (!volumes.isEmpty && !isEphemeral))
     }
 
+    /// The paths of its machine whose data the unit leaves behind when it moves, unless its file allows
+    /// that.
+    package func pathsLeftBehind(by unit: UnitName) -> [String] {
+        isEphemeral ? [] : hostPaths.map { unit.expand($0) }.withoutRepeats
+    }
+
     /// Whether `MachineOf=` keeps the instances of this template beside one of them.
     func followsOwnInstance(_ template: UnitName) -> Bool {
         machineOf.contains { $0.template == template }
@@ -142,7 +154,8 @@ package struct UnitSpec: Equatable, Sendable {
         resolved.read(instanceOptions, of: instance, &faults)
         resolved.machineOf.removeAll { $0 == instance }
         resolved.isGlobal = isGlobal
-        resolved.volumes = volumes
+        (resolved.volumes, resolved.latentVolumes) = (volumes, latentVolumes)
+        resolved.hostPaths = hostPaths
         (resolved.lifecycleOptions, resolved.count) = (lifecycleOptions, count)
         resolved.optionalPorts = optionalPorts
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
@@ -319,7 +332,7 @@ package struct UnitSpec: Equatable, Sendable {
         if isJob, isGlobal { found.append("Job= and Schedule= cannot be combined with Global=") }
         if isExclusive, isGlobal { found.append("Exclusive= cannot be combined with Global=") }
         if standby != nil || backup?.isEnabled == true || backupCommand != nil,
-            volumes.isEmpty || !keepsData
+            (volumes + latentVolumes).isEmpty || !withLatentVolumes.keepsData
         {
             found.append(
                 "Standby=, Backup= and BackupCommand= need a named volume or StateDirectory=, and "

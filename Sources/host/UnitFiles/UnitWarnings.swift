@@ -17,7 +17,11 @@ package enum UnitWarnings {
     package static func all(in file: UnitFile, _ spec: UnitSpec, of name: UnitName) -> [UnitFault] {
         var warnings: [UnitFault] = []
         var sections: Set<String> = []
+        let kept = RelativeMount.all(in: file).map(\.target)
         for setting in file.settings where warnings.count < Limits.faults && !setting.isAttachment {
+            if setting.isFileOption, kept.contains((try? FileOption(setting))?.target ?? "") {
+                continue
+            }
             if sections.insert(setting.section).inserted, let meant = intended(setting.section) {
                 warnings.append(
                     UnitFault(

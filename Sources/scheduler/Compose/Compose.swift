@@ -5,7 +5,7 @@
 /// - `ProjectFiles` finds the files and the name. `Loader` reads them into `Node`s, with
 ///   `Interpolation`, `LongForm` and `Merge`, and follows `extends` and `include`.
 /// - `Service` has what other services must know of one. `ServiceConverter` writes its unit, and
-///   `BindMounts` decides whether a path of the workstation holds files to send or data to keep.
+///   `BindMounts` decides whether a path of the workstation travels with the unit or is a volume.
 ///
 /// Invariants:
 /// - A file means what it means to Docker Compose; Tests/Differential/compose_config.py compares

@@ -25,17 +25,21 @@ package struct Workstation {
     /// Fails for a file that is longer than `limit`.
     let read: (String, _ limit: Int) -> Result<[UInt8], Failure>
     let names: (_ folder: String) -> Result<[String], Failure>
+    /// The owner of a file that nobody else may read; nil for any other.
+    let privateOwner: (String) -> UInt32?
 
     package init(
         directory: String, environment: [String: String], kind: @escaping (String) -> FileKind,
         read: @escaping (String, _ limit: Int) -> Result<[UInt8], Failure>,
-        names: @escaping (_ folder: String) -> Result<[String], Failure>
+        names: @escaping (_ folder: String) -> Result<[String], Failure>,
+        privateOwner: @escaping (String) -> UInt32? = { _ in nil }
     ) {
         self.directory = directory
         self.environment = environment
         self.kind = kind
         self.read = read
         self.names = names
+        self.privateOwner = privateOwner
     }
 
     func isFile(_ path: String) -> Bool { if case .file = kind(path) { true } else { false } }

@@ -6,6 +6,11 @@ enum Limits {
     static let files = 5_000_000
     /// The bytes of a frame, which may be the manifest of that many files.
     static let frame = 128 << 20
+    /// The bytes of the list of a relative mount's files, which has to fit into a frame.
+    static let listing = frame
+    static let hashBlock = 64 << 10
+    /// The seconds between two looks at the relative mounts that have not been written to.
+    static let mountCheck: UInt32 = 1
     /// The frames of an archive that may be unacknowledged.
     static let window = 4
     /// The passes before the units are frozen or stopped. They end early with one that is this quick.

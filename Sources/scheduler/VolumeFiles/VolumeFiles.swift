@@ -9,9 +9,10 @@
 /// - `Census` notices that a volume has lost all its files.
 /// - `Relay` carries rsync's protocol to the other machine's scheduler.
 /// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives.
+/// - `MountHelper` makes a volume of a relative mount that is written to, and brings local edits there.
 ///
 /// Invariants:
-/// - Nothing is written into a volume in its place. It is only replaced whole, by renaming.
+/// - Only such edits are written into a volume in its place. Otherwise it is replaced whole, by renaming.
 /// - A copy gets its ID only when it is complete, verified and on the disk.
 /// - Every operation can be repeated after a crash.
 /// - Frozen units are thawed in time, whatever happens to this process or to systemd.

@@ -53,8 +53,12 @@ bios_loader() { cached "grub-$(hash_files compose/os/{bios/make-grub,sources.sh}
 # Prints the folder that Tests/Image/debian-12 fills.
 debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
 
-# Prints the folder that Tests/Differential/unpack-compose fills.
-docker_compose() {
-    cached "docker-compose-$(hash_files Tests/Differential/unpack-compose compose/os/sources.sh)" \
-        "$root/Tests/Differential/unpack-compose"
+# unpacked NAME PACKAGE...: prints a folder with the files of these packages.
+unpacked() {
+    cached "$1-$(hash_files Tests/Differential/unpack-packages compose/os/sources.sh)" \
+        "$root/Tests/Differential/unpack-packages" "${@:2}"
 }
+
+docker_compose() { unpacked docker-compose docker-compose; }
+
+docker_engine() { unpacked docker-engine docker.io docker-cli docker-compose containerd runc; }

@@ -62,7 +62,12 @@ package struct MachineDrainVerb: Verb {
         }
         let moves =
             moveVolumes ? drain.moves.map(MachineVolumes(on: machine, view).following) : drain.moves
-        if dryRun { return try printDryRun(machine, moves, session) }
+        var specs = SpecCache(view)
+        for case .moves(let unit, _) in moves ?? [] {
+            guard let warning = specs.warning(aboutMoving: unit, from: machine) else { continue }
+            session.note("warning: \(warning.printable)")
+        }
+        if dryRun { return try printDryRun(machine, moves, &specs, session) }
         let volumes = moveVolumes ? VolumeDrain(machine: machine, session: session) : nil
         try volumes?.forgetFailures(view)
         try session.updateMachines([machine], "is draining") {
@@ -141,7 +146,8 @@ package struct MachineDrainVerb: Verb {
     }
 
     private func printDryRun(
-        _ machine: String, _ moves: [Placement.Move]?, _ session: CommandContext
+        _ machine: String, _ moves: [Placement.Move]?, _ specs: inout SpecCache,
+        _ session: CommandContext
     ) throws(CommandError) {
         guard let moves else {
             throw .failed("machine '\(machine)' is offline: its units are rescheduled or pending")
@@ -152,7 +158,10 @@ package struct MachineDrainVerb: Verb {
             switch move {
             case .moves(let unit, let target):
                 table.add([unit, target, "-"])
-                rows.append(Rendering.object([("unit", .string(unit)), ("to", .string(target))]))
+                var fields: [(String, JSON)] = [("unit", .string(unit)), ("to", .string(target))]
+                let paths = specs.pathsLeftBehind(by: unit)
+                if !paths.isEmpty { fields.append(("leaves_behind", .strings(paths))) }
+                rows.append(Rendering.object(fields))
             case .stays(let unit, let reason):
                 table.add([unit, "-", reason])
                 rows.append(

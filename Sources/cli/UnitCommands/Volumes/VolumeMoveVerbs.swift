@@ -51,6 +51,13 @@ package struct VolumeMoveVerb: Verb {
                 ]),
                 or: "'\(volume.name)' is on '\(target)' already".printable)
         }
+        var specs = SpecCache(client.view)
+        for unit in operation.contents.units {
+            guard let warning = specs.warning(aboutMoving: unit, from: operation.source) else {
+                continue
+            }
+            session.note("warning: \(warning.printable)")
+        }
         operation.rate = rate?.bytes ?? 0
         try client.carryOut(
             operation, "move \(names) to '\(target)'", done: "moved \(names) to '\(target)'",

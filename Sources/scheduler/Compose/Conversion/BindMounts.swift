@@ -1,70 +1,57 @@
+internal import UnitFiles
+
 /// Decides what becomes of each path of the workstation that a service mounts. All services get the
-/// same answer for a path, so that they still share it.
+/// same answer for a path, so that they still share it. The path's name never matters.
 struct BindMounts {
     enum Use {
-        /// Its content travels with the unit.
-        case files
-        /// A folder of data, which becomes a volume.
-        case volume
-        /// One file of data, such as a database, which is kept in a state directory.
-        case dataFile
+        /// Its content travels with the unit. If a service may write to it, it has a latent volume.
+        case files(FileTree, UnitVolume?)
+        /// It is a volume from the start.
+        case volume(UnitVolume)
         /// A folder that is empty or missing, and that no service writes to.
         case emptyFolder
-        /// A file that does not exist.
+        /// It is too large to travel, and only read by services whose images are built from it.
         case nothing
     }
 
+    private typealias User = (service: Service, mount: Mount)
+
+    /// The paths that are or may become volumes.
+    private(set) var volumes: [ComposeConversion.LocalVolume] = []
     private var uses: [String: Use] = [:]
-    private let workstation: Workstation
-    private let directory: String
-    private let mounted: Set<String>
+    private var users: [String: [User]] = [:]
+    /// By service, the bytes that travel with it.
+    private var sizes: [String: Int] = [:]
+    private let project: ComposeProject
+    private let inputs: ComposeConversion.Inputs
+
+    private var workstation: Workstation { project.workstation }
 
     /// Files that only keep an empty folder in a repository.
     private static let placeholders = [
         ".gitkeep", ".gitignore", ".keep", ".placeholder", ".DS_Store", "Thumbs.db", ".git",
     ]
-    private static let dataSuffixes = ["db", "sqlite", "sqlite3", "rdb", "aof", "log"]
-    /// Files that a database or a certificate client has written.
-    private static let dataFiles = [
-        "PG_VERSION", "ibdata1", "WiredTiger", "aria_log_control", "acme.json",
-    ]
-    private static let dataWords = [
-        "database", "db", "storage", "upload", "uploads", "log", "logs", "media", "backup",
-        "backups", "cache", "state", "library", "downloads", "mediafiles", "attachments",
-    ]
-    private static let fileSuffixes = """
-        cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
-        template tmpl toml ts txt xml yaml yml
-        """.split(whereSeparator: \.isWhitespace).map(String.init)
 
-    init(_ mounts: [Mount], of project: ComposeProject, volumes: Set<String>, _ messages: Messages)
-        throws
-    {
-        (workstation, directory) = (project.workstation, project.directory)
-        var users: [String: [Mount]] = [:]
-        for mount in mounts {
-            if case .local(let path, _) = mount.source { users[path, default: []].append(mount) }
+    /// `mounts` are by service.
+    init(
+        _ mounts: [String: [Mount]], of project: ComposeProject,
+        _ inputs: ComposeConversion.Inputs, _ messages: Messages
+    ) throws {
+        (self.project, self.inputs) = (project, inputs)
+        var paths: [(path: String, name: String, place: Place)] = []
+        for service in project.active {
+            for mount in mounts[service.name] ?? [] {
+                guard case .local(let path, let name) = mount.source else { continue }
+                if users[path] == nil { paths.append((path, name, mount.node.place)) }
+                users[path, default: []].append((service, mount))
+            }
         }
-        mounted = Set(users.keys)
-        var kept: [String] = []
-        for mount in mounts {
-            guard case .local(let path, let volume) = mount.source, uses[path] == nil else {
-                continue
-            }
-            let use = try use(
-                of: path, users: users[path] ?? [], hasVolume: volumes.contains(volume))
-            uses[path] = use
-            report(
-                use, of: path, volume: volume, exists: volumes.contains(volume),
-                at: mount.node.place, messages)
-            guard use == .volume || use == .emptyFolder else { continue }
-            if let other = kept.first(where: { Path.overlap($0, path) }) {
-                messages.warn(
-                    "'\(shown(path))' and '\(shown(other))' are kept apart, and neither shows the "
-                        + "other's "
-                        + "files; mount the same folder in both places", at: mount.node.place)
-            }
-            kept.append(path)
+        // What is certainly configuration gets the room in the units first.
+        let ordered = paths.filter { !isWritable($0.path) } + paths.filter { isWritable($0.path) }
+        for (path, name, place) in ordered {
+            let use = try use(of: path, volume(named: name, for: path), at: place)
+            report(use, of: path, at: place, messages)
+            record(use, of: path)
         }
     }
 
@@ -75,112 +62,133 @@ struct BindMounts {
         return Path.isAbsolute(shown) || shown == "." ? shown : "./" + shown
     }
 
+    /// Whether all services that write to the path run as one user.
+    func hasOneWriter(_ path: String) -> Bool {
+        let writers = (users[path] ?? []).filter { !$0.mount.isReadOnly }.map(\.service)
+        return Set(writers.map { ($0.node["user"] ?? $0.node["image"])?.scalar ?? $0.name }).count
+            == 1
+    }
+
+    /// The paths within it on which any of its services mounts something else.
+    func mountPoints(in path: String, targets: (Service) throws -> [String]) rethrows -> [String] {
+        let points = try (users[path] ?? []).flatMap { user in
+            let top = Path.resolve(user.mount.target)
+            return try targets(user.service).filter { $0 != top && Path.contains(top, $0) }.map {
+                Path.relative($0, to: top).joined(separator: "/")
+            }
+        }
+        return Set(points).sorted()
+    }
+
     // MARK: Deciding
 
-    private func use(of path: String, users: [Mount], hasVolume: Bool) throws -> Use {
-        let writers = users.filter { !$0.isReadOnly }
-        let isDataFile = BindMounts.isDataFile(path) && !writers.isEmpty
-        let whenEmpty: Use = writers.isEmpty && !hasVolume ? .emptyFolder : .volume
-        switch workstation.kind(path) {
-        case .file, .special: return isDataFile ? .dataFile : .files
-        case .missing:
-            let isFile = ([path] + users.map(\.target)).contains(where: BindMounts.looksLikeFile)
-            return isDataFile ? .dataFile : isFile && !hasVolume ? .nothing : whenEmpty
-        case .unreadable: return writers.isEmpty ? .files : .volume
-        case .folder:
-            guard let names = contents(of: path) else { return writers.isEmpty ? .files : .volume }
-            if names.isEmpty { return whenEmpty }
-            guard !writers.isEmpty else { return .files }
-            let database = names.sorted().first {
-                BindMounts.isDataFile($0) && Path.suffix($0) != "log"
-                    && !mounted.contains("\(path)/\($0)")
-            }
-            let hasOnlyProject =
-                path == directory && names.allSatisfy { $0 == ".env" || $0.contains("compose.") }
-            let isData = writers.contains { BindMounts.isData(path, at: $0.target) }
-            if hasVolume || hasOnlyProject || isData { return .volume }
-            guard let database else { return .files }
-            guard names.contains(where: BindMounts.isCode) else { return .volume }
-            // As a volume it would never get new code, and as a copy it would lose the data.
-            throw writers[0].node.error(
-                "'\(shown(path))' holds both code and the database '\(database)'; give that file a "
-                    + "mount of its own")
+    private func isWritable(_ path: String) -> Bool {
+        users[path]?.contains { !$0.mount.isReadOnly } == true
+    }
+
+    private func isEmpty(_ path: String) -> Bool {
+        let kind = workstation.kind(path)
+        guard kind == .folder else { return kind == .missing }
+        return (try? workstation.names(path).get())?.allSatisfy(BindMounts.placeholders.contains)
+            ?? false
+    }
+
+    /// As in Docker, a missing path is a folder, unless the cluster has it as a file.
+    private func volume(named name: String, for path: String) -> UnitVolume {
+        let file = UnitVolume(.stateDirectory, name)
+        let wasFile = inputs.volumes.contains(file) && workstation.kind(path) != .folder
+        return workstation.isFile(path) || wasFile ? file : UnitVolume(.podman, name)
+    }
+
+    private func use(of path: String, _ volume: UnitVolume, at place: Place) throws -> Use {
+        let exists = inputs.volumes.contains(volume)
+        let isKept = exists || isWritable(path)
+        if isEmpty(path) { return isKept ? .volume(volume) : .emptyFolder }
+        // A unit whose latent volume has come to exist stays as it is, so that nothing restarts.
+        if exists, !inputs.latentVolumes.contains(volume) { return .volume(volume) }
+        let tree: FileTree
+        do {
+            tree = try FileTree(path, workstation, keepsPrivate: isKept, at: place)
+        } catch  where isKept {
+            return .volume(volume)
         }
-    }
-
-    /// Nil if the folder cannot be read.
-    private func contents(of folder: String) -> [String]? {
-        try? workstation.names(folder).get().filter { !BindMounts.placeholders.contains($0) }
-    }
-
-    private static func isDataFile(_ path: String) -> Bool {
-        dataFiles.contains(Path.name(path)) || dataSuffixes.contains(Path.suffix(path))
-    }
-
-    private static func isCode(_ name: String) -> Bool {
-        ["Dockerfile", "Containerfile", "package.json"].contains(name)
-            || ["py", "js", "php", "rb", "html"].contains(Path.suffix(name))
-    }
-
-    static func looksLikeFile(_ path: String) -> Bool {
-        let name = Path.name(path)
-        // As in "Caddyfile", but not "seafile" or ".config".
-        let isToolFile = name.hasSuffix("file") && name.first?.isUppercase == true
-        return isToolFile || fileSuffixes.contains(Path.suffix(path)) && name != ".config"
-    }
-
-    private static func isData(_ source: String, at target: String) -> Bool {
-        let parts = Path.components(target)
-        if parts.first == "etc" && target != "/etc/letsencrypt"
-            || parts.contains(where: { $0.hasPrefix("docker-entrypoint") })
+        let services = (users[path] ?? []).map(\.service)
+        if !tree.isTooLarge,
+            services.allSatisfy({ sizes[$0.name, default: 0] + tree.size <= FileMount.limit })
         {
-            return false
+            return .files(tree, isKept && !tree.files.isEmpty ? volume : nil)
         }
-        let isStateFolder =
-            parts.starts(with: ["var", "lib"]) && parts.count == 3
-            || parts.starts(with: ["var", "log"])
-            || parts.first == "bitnami" || target == "/etc/letsencrypt"
-            || target.hasSuffix("/public/system")
-        return isStateFolder
-            || [source, target].map { Path.name($0).lowercased() }.contains {
-                $0.hasSuffix("data")
-                    || dataWords.contains(String($0.split { "-_".contains($0) }.last ?? ""))
-            }
+        if !isKept, services.allSatisfy({ isBuilt($0, from: path) }) { return .nothing }
+        if !exists,
+            let other = services.first(where: { $0.isGlobal || $0.options.isOn("Ephemeral") })
+        {
+            throw place.error(
+                "\(tooLarge(path)), and '\(other.name)' does not stay with a volume; copy it into "
+                    + "the image with 'build'")
+        }
+        return .volume(volume)
     }
 
-    private func report(
-        _ use: Use, of path: String, volume: String, exists: Bool, at place: Place,
-        _ messages: Messages
-    ) {
+    private func isBuilt(_ service: Service, from path: String) -> Bool {
+        project.builds.contains { $0.service == service.name && Path.contains($0.context, path) }
+    }
+
+    private mutating func record(_ use: Use, of path: String) {
+        let services = (users[path] ?? []).map(\.service.name)
+        uses[path] = use
+        var isAttached = false
+        if case .files(let tree, _) = use {
+            isAttached = true
+            for service in services { sizes[service, default: 0] += tree.size }
+        }
+        guard let volume = use.volume else { return }
+        volumes.append(
+            ComposeConversion.LocalVolume(
+                path: path, shownPath: shown(path), volume: volume, services: services,
+                isAttached: isAttached, isEmpty: isEmpty(path),
+                skipsGit: isAttached || Path.contains(path, project.directory)))
+    }
+
+    // MARK: Messages
+
+    private func tooLarge(_ path: String) -> String {
+        "'\(shown(path))' does not fit into the \(FileMount.limit >> 10) KiB that travel with a unit"
+    }
+
+    private func report(_ use: Use, of path: String, at place: Place, _ messages: Messages) {
         let name = shown(path)
+        if use.volume != nil, let other = volumes.first(where: { Path.overlap($0.path, path) }) {
+            messages.warn(
+                "'\(name)' and '\(other.shownPath)' are kept apart, and neither shows what is written "
+                    + "to the other; mount the same folder in both places", at: place)
+        }
         switch use {
+        case .files: break
         case .nothing:
             messages.warn(
-                "'\(name)' does not exist, so nothing is mounted; create the file", at: place)
+                "\(tooLarge(path)), and is not mounted; the service has what its build copies from "
+                    + "there", at: place)
         case .emptyFolder:
             messages.warn("'\(name)' is empty or missing, so an empty folder is mounted", at: place)
-        case .files:
-            guard exists else { return }
-            messages.warn(
-                "'\(name)' is now sent with the unit, and the volume '\(volume)' that it was is "
-                    + "not used",
+        case .volume(let volume) where inputs.volumes.contains(volume): break
+        case .volume(let volume) where isEmpty(path):
+            messages.note(
+                "'\(name)' becomes the volume '\(volume.name)', an empty folder", at: place)
+        case .volume(let volume):
+            messages.note(
+                "'\(name)' becomes the volume '\(volume.name)', because it cannot travel with a unit. "
+                    + "'martlet compose up' copies it there, and its services stay on that machine",
                 at: place)
-        case .volume, .dataFile:
-            let isEmpty =
-                switch workstation.kind(path) {
-                case .missing, .file(size: 0, _): true
-                case .folder: contents(of: path)?.isEmpty == true
-                default: false
-                }
-            guard !isEmpty else {
-                return messages.note("'\(name)' becomes the volume '\(volume)'", at: place)
-            }
-            messages.warn(
-                "'\(name)' is data, and becomes the volume "
-                    + "'\(volume)'\(exists ? "" : ", which starts empty"): "
-                    + "what it holds here is not copied. Load a dump with 'martlet compose exec', or add "
-                    + "':ro' if the service only reads it",
-                at: place)
+        }
+    }
+}
+
+extension BindMounts.Use {
+    var volume: UnitVolume? {
+        switch self {
+        case .files(_, let volume): volume
+        case .volume(let volume): volume
+        case .emptyFolder, .nothing: nil
         }
     }
 }

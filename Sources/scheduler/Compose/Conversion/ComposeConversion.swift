@@ -8,16 +8,31 @@ package struct ComposeConversion: Equatable, Sendable {
         package var images: [String: String]
         /// The stored name of each secret, by `ComposeSecret.name`. The default is that name.
         package var secrets: [String: String]
-        /// The project's volumes in the cluster, as in `UnitVolume.name`. A relative path that has
-        /// become one of them stays a volume, whatever the folder holds now.
-        package var volumes: Set<String>
+        /// The project's volumes in the cluster. A relative path that has become one of them stays a
+        /// volume, whatever the folder holds now.
+        package var volumes: Set<UnitVolume>
+        /// The latent volumes of the project's present units.
+        package var latentVolumes: Set<UnitVolume>
 
         package init(
             images: [String: String] = [:], secrets: [String: String] = [:],
-            volumes: Set<String> = []
+            volumes: Set<UnitVolume> = [], latentVolumes: Set<UnitVolume> = []
         ) {
-            (self.images, self.secrets, self.volumes) = (images, secrets, volumes)
+            (self.images, self.secrets) = (images, secrets)
+            (self.volumes, self.latentVolumes) = (volumes, latentVolumes)
         }
+    }
+
+    /// A path of the workstation that is a volume, or becomes one when it is written to.
+    package struct LocalVolume: Equatable, Sendable {
+        package var path: String
+        package var shownPath: String
+        package var volume: UnitVolume
+        package var services: [String]
+        /// The units carry its content, so the volume need not be made ahead of them.
+        package var isAttached: Bool
+        package var isEmpty: Bool
+        package var skipsGit: Bool
     }
 
     package struct Unit: Equatable, Sendable {
@@ -37,6 +52,7 @@ package struct ComposeConversion: Equatable, Sendable {
 
     /// Each comes after those that it depends on.
     package var units: [Unit] = []
+    package var localVolumes: [LocalVolume] = []
     /// What the user should know about how the project runs on a cluster.
     package var notices: [ComposeMessage] = []
     package var warnings: [ComposeMessage] = []
@@ -57,6 +73,7 @@ extension ComposeProject {
                 }
             }
             guard errors.isEmpty else { throw ComposeError(messages: errors) }
+            conversion.localVolumes = context.bindMounts.volumes
             conversion.notices = context.messages.notices
             conversion.warnings = context.messages.warnings
             return conversion
@@ -80,9 +97,7 @@ struct ConversionContext {
             mounts[service.name] = try Mount.all(of: service, in: project, earlier: mounts)
         }
         self.mounts = mounts
-        bindMounts = try BindMounts(
-            project.active.flatMap { mounts[$0.name] ?? [] }, of: project, volumes: inputs.volumes,
-            messages)
+        bindMounts = try BindMounts(mounts, of: project, inputs, messages)
         try checkNetworks()
     }
 

@@ -5,7 +5,7 @@ struct Mount {
         case volume(String)
         /// A volume without a name, of which each replica has its own.
         case anonymous(String)
-        /// A path of the workstation, and the name of its volume if it turns out to be data.
+        /// A path of the workstation, and the name of its volume if it gets one.
         case local(String, volume: String)
         /// A path of the machine that runs the service.
         case host(String)

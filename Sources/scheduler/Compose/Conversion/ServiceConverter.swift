@@ -8,6 +8,7 @@ final class ServiceConverter {
     let context: ConversionContext
     var unit = UnitText()
     var files: [(mount: FileMount, place: Place)] = []
+    var relativeMounts: [RelativeMount] = []
     var externalVolumes: [String] = []
     /// It binds a port of its machine, so two instances cannot share one.
     var hasHostPort = false
@@ -63,7 +64,8 @@ final class ServiceConverter {
                 "its files take \(size) bytes, and the limit is \(FileMount.limit >> 10) KiB; put "
                     + "'\(largest.mount.target)' into the image", at: largest.place)
         }
-        let (lines, text) = (unit.lines, unit.text + files.map(\.mount.unitText).joined())
+        let appended = relativeMounts.map(\.unitText) + files.map(\.mount.unitText)
+        let (lines, text) = (unit.lines, unit.text + appended.joined())
         let origin = { (fault: UnitFault) in
             lines.indices.contains(fault.line - 1) ? lines[fault.line - 1] : nil
         }

@@ -8,6 +8,10 @@ extension ServiceConverter {
     ]
     private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
     private static let writablePaths = ["etc", "home", "media", "mnt", "opt", "root", "srv", "var"]
+    private static let fileSuffixes = """
+        cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
+        template tmpl toml ts txt xml yaml yml
+        """.split(whereSeparator: \.isWhitespace).map(String.init)
 
     func convertMounts() throws {
         let mounts = context.mounts[service.name] ?? []
@@ -20,7 +24,7 @@ extension ServiceConverter {
                     "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'",
                     mount.node)
                 try addVolume(whole, mount)
-            case .local(let path, let volume): try convert(mount, local: path, volume: volume)
+            case .local(let path, _): try convert(mount, local: path)
             case .host(let path): try convert(mount, host: path)
             case .tmpfs: try convert(tmpfs: mount)
             case .image(let image):
@@ -103,75 +107,63 @@ extension ServiceConverter {
 
     // MARK: Paths of the workstation
 
-    private func convert(_ mount: Mount, local path: String, volume: String) throws {
-        switch context.bindMounts[path] {
+    private func convert(_ mount: Mount, local path: String) throws {
+        let (use, target) = (context.bindMounts[path], Path.resolve(mount.target))
+        var mountPoints: [String] = []
+        switch use {
         case .nothing: break
         case .emptyFolder:
             let folder = AttachedFile(path: "", content: nil, mode: 0o755)
-            try attach(
-                FileMount(target: mount.target, files: [folder], isReadOnly: true), mount.node)
-        case .files: try attach(path, mount)
-        case .volume:
+            try attach(FileMount(target: target, files: [folder], isReadOnly: true), mount.node)
+        case .files(let tree, _):
+            try attach(tree, at: target, mount)
+            mountPoints = try context.bindMounts.mountPoints(in: path, targets: targets)
+        case .volume(let volume):
             hasSharedData = true
-            try addVolume(volume, mount)
-        case .dataFile:
-            hasSharedData = true
-            // The directory is root's alone, so the file can be open to whichever user the
-            // container has.
-            let (file, mode) = (
-                "/var/lib/\(volume)/data", Path.name(path) == "acme.json" ? "600" : "666"
-            )
-            add("Service", "StateDirectory", volume, mount.node)
-            add("Service", "StateDirectoryMode", "0700", mount.node)
-            run(
-                "ExecStartPre",
-                ["/bin/sh", "-c", "test -e \(file) || install -m \(mode) /dev/null \(file)"],
-                mount.node)
-            try addVolume(file, mount)
+            let isFile = volume.kind == .stateDirectory
+            try addVolume(isFile ? keep(file: path, in: volume.name, mount) : volume.name, mount)
         }
+        guard let volume = use.volume else { return }
+        let access: RelativeMount.Access =
+            mount.isReadOnly ? .reader : context.bindMounts.hasOneWriter(path) ? .owner : .writer
+        relativeMounts.append(RelativeMount(volume, at: target, access, mountPoints: mountPoints))
     }
 
-    private func attach(_ path: String, _ mount: Mount) throws {
-        let (tree, name) = (
-            try FileTree(path, project.workstation, at: mount.node.place),
-            context.bindMounts.shown(path)
+    /// All paths on which something is mounted in the service's container.
+    private func targets(of service: Service) throws -> [String] {
+        let memory = try service.node["tmpfs"].map { try ($0.list ?? [$0]).map { try $0.text() } }
+        let files = try (service.node.items("secrets") + service.node.items("configs")).map(target)
+        let mounts = (context.mounts[service.name] ?? []).map(\.target)
+        return (mounts + files + (memory ?? []).map { $0.fields(":")[0] }).map { Path.resolve($0) }
+    }
+
+    /// Returns the file's path on the machine.
+    private func keep(file path: String, in directory: String, _ mount: Mount) -> String {
+        // The file is missing only after its volume was abandoned. The directory is root's alone, so
+        // the new one can be open to any user of the container, but Traefik refuses that.
+        let (file, mode) = (
+            "/var/lib/\(directory)/\(RelativeMount.fileName)",
+            Path.name(path) == "acme.json" ? "600" : "666"
         )
-        if tree.isTooLarge,
-            project.builds.contains(where: {
-                $0.service == service.name && Path.contains($0.context, path)
-            })
-        {
-            return warn(
-                "'\(name)' is larger than \(FileMount.limit >> 10) KiB and is not mounted; the "
-                    + "service has what its build copies from there"
-                    + (mount.isReadOnly
-                        ? ""
-                        : ", and loses what it writes there. Use a named volume if it is data"),
-                mount.node)
-        }
-        guard !tree.isTooLarge else {
-            throw fail(
-                "'\(name)' is larger than the \(FileMount.limit >> 10) KiB that can travel with a "
-                    + "unit; copy it into "
-                    + "the image with 'build', or use a named volume if it is data",
-                at: mount.node.place)
-        }
+        add("Service", "StateDirectory", directory, mount.node)
+        add("Service", "StateDirectoryMode", "0700", mount.node)
+        run(
+            "ExecStartPre",
+            ["/bin/sh", "-c", "test -e \(file) || install -m \(mode) /dev/null \(file)"], mount.node
+        )
+        return file
+    }
+
+    private func attach(_ tree: FileTree, at target: String, _ mount: Mount) throws {
         for skipped in tree.skipped {
             warn(
                 "'\(context.bindMounts.shown(skipped))' is not sent, because it is neither a file "
                     + "nor a folder",
                 mount.node)
         }
-        guard let top = tree.files.first else { return }
+        guard !tree.files.isEmpty else { return }
         try attach(
-            FileMount(target: mount.target, files: tree.files, isReadOnly: mount.isReadOnly),
-            mount.node)
-        guard !mount.isReadOnly else { return }
-        let text =
-            "'\(name)' is sent with the unit, and what the container writes there is lost when it "
-            + "restarts"
-        guard top.content == nil else { return note(text, mount.node) }
-        warn(text + "; use a named volume if it is data, or else add ':ro'", mount.node)
+            FileMount(target: target, files: tree.files, isReadOnly: mount.isReadOnly), mount.node)
     }
 
     private func attach(_ mount: FileMount, _ origin: Node) throws {
@@ -187,6 +179,15 @@ extension ServiceConverter {
 
     private static func isVolatile(_ path: String) -> Bool {
         path.hasSuffix(".sock") || volatilePaths.contains { Path.contains($0, path) }
+    }
+
+    /// The machine's disk cannot be seen from here. A folder in the place of a missing file would hide
+    /// the mistake.
+    private static func looksLikeFile(_ path: String) -> Bool {
+        let name = Path.name(path)
+        // As in "Caddyfile", but not "seafile" or ".config".
+        let isToolFile = name.hasSuffix("file") && name.first?.isUppercase == true
+        return isToolFile || fileSuffixes.contains(Path.suffix(path)) && name != ".config"
     }
 
     private func convert(_ mount: Mount, host path: String) throws {
@@ -213,7 +214,7 @@ extension ServiceConverter {
         let isSystem = ServiceConverter.systemPaths.contains { Path.contains($0, path) }
         let isVolatile = ServiceConverter.isVolatile(path)
         if try mount.node["bind"]?.flag("create_host_path") == true,
-            !BindMounts.looksLikeFile(path),
+            !ServiceConverter.looksLikeFile(path),
             !mount.isReadOnly || !isSystem, !isVolatile || Path.contains("/tmp", path)
         {
             // Docker creates a missing folder, and podman does not.
@@ -260,13 +261,16 @@ extension ServiceConverter {
 
     // MARK: Secrets and configs
 
+    private func target(of reference: Node) throws -> String {
+        let written = try reference["target"]?.text() ?? reference.text("source")
+        return try Mount.checked(
+            Path.resolve(written, in: reference.key == "secrets" ? "/run/secrets" : "/"), reference)
+    }
+
     func convertSecretsAndConfigs() throws {
         for reference in try node.items("secrets") + node.items("configs") {
             let source = try FileSource(reference, in: project)
-            let written = try reference["target"]?.text() ?? reference.text("source")
-            let isSecret = reference.key == "secrets"
-            let target = try Mount.checked(
-                Path.resolve(written, in: isSecret ? "/run/secrets" : "/"), reference)
+            let (target, isSecret) = (try target(of: reference), reference.key == "secrets")
             guard !isSecret,
                 let content = try source.content(limit: FileMount.limit, project.workstation)
             else {

@@ -1,6 +1,7 @@
 import Daemon
 import SystemdBus
 import UnitFiles
+import VolumeFiles
 
 /// The files that the agent adds for a unit's image and host ports, and the service of a Quadlet file.
 struct ContainerFiles {
@@ -14,9 +15,12 @@ struct ContainerFiles {
     private let images: String
     private let addresses: UnitAddresses
     private let generator: QuadletGenerator
+    /// Nil for a user's scheduler, which cannot read what containers write.
+    private let scheduler: String?
 
     init(_ options: Options, runtimeDirectory: String) throws(SmallFile.Fault) {
         units = options.units
+        scheduler = options.owner == .user ? nil : SchedulerPrograms.own
         sources = runtimeDirectory + "/quadlets"
         ports = runtimeDirectory + "/ports"
         images = ContainerFiles.imageFolder(options)
@@ -62,7 +66,8 @@ struct ContainerFiles {
             try write(text)
             return try SmallFile.remove("\(sources)/\(name)")
         }
-        let source = quadlet.source(hostPorts: hostPorts.ports, address: address, sources: sources)
+        let source = quadlet.source(
+            hostPorts: hostPorts.ports, address: address, sources: sources, scheduler: scheduler)
         try write(try generator.service(from: source, for: unit))
         try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
     }
@@ -76,7 +81,7 @@ struct ContainerFiles {
         else { return false }
         let source = quadlet.source(
             hostPorts: currentPorts(of: name), address: addresses.current(of: name),
-            sources: sources)
+            sources: sources, scheduler: scheduler)
         try SmallFile.replace(path, Array(try generator.service(from: source, for: unit).utf8))
         return true
     }

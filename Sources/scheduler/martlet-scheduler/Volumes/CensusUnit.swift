@@ -26,7 +26,7 @@ struct CensusUnit {
 
     func install(_ text: String) throws {
         let owner = try UnitName(unit)
-        let spec = UnitSpec(text, of: owner)
+        let spec = UnitSpec(text, of: owner).withLatentVolumes
         guard spec.keepsData,
             let command = CensusUnit.command(for: spec.volumes.map { $0.resolved(for: owner) })
         else { return try remove() }

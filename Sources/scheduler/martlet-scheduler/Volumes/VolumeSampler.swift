@@ -24,6 +24,9 @@ final class VolumeSampler {
     private var timer: Timer?
     private var isMeasuring = false
     private var hasChanged = false
+    private let latent: LatentVolumeWatch
+    /// The measurement under way lacks a volume that has been published since.
+    private var isOutdated = false
 
     private static let timeoutSeconds: UInt64 = 1_800
 
@@ -36,6 +39,8 @@ final class VolumeSampler {
         namesFile = options.data + "/.state-directories"
         savedNames = (UnitInstaller.text(at: namesFile) ?? "").split(separator: "\n").map(
             String.init)
+        latent = LatentVolumeWatch(on: loop, options)
+        latent.onFound = { [weak self] in self?.announce($0) }
         timer = Timer(on: loop) { [weak self] _ in self?.measure() }
         timer?.start(after: .milliseconds(0))
     }
@@ -43,7 +48,9 @@ final class VolumeSampler {
     /// `text` is nil for a unit that has left this machine.
     func track(_ unit: String, text: String?) {
         guard let name = try? UnitName(unit) else { return }
-        let found = text.map { UnitSpec($0, of: name).volumes.map { $0.resolved(for: name) } } ?? []
+        let spec = text.map { UnitSpec($0, of: name) } ?? UnitSpec()
+        let found = spec.withLatentVolumes.volumes.map { $0.resolved(for: name) }
+        latent.track(unit, spec.latentVolumes)
         // The unit may have made its directories since the last measurement.
         if volumes[unit] != nil { _ = stateDirectories() }
         volumes[unit] = found.isEmpty ? nil : found
@@ -53,7 +60,17 @@ final class VolumeSampler {
         volumes.filter { $0.value.contains(where: volume.overlaps) }.keys.min()
     }
 
-    func stateChanged(of unit: String) { if volumes[unit] != nil { measureSoon() } }
+    func stateChanged(of unit: String) {
+        latent.check(unit)
+        if volumes[unit] != nil { measureSoon() }
+    }
+
+    private func announce(_ volume: UnitVolume) {
+        guard let inventory = survey.add(volume, at: Loop.wallClock) else { return }
+        isOutdated = isMeasuring
+        publish(inventory)
+        measureSoon()
+    }
 
     func measureSoon() {
         guard !hasChanged else { return }
@@ -92,6 +109,7 @@ final class VolumeSampler {
     private func finish(_ output: String, of folders: [VolumeSurvey.Folder], since start: Instant) {
         guard timer != nil else { return }
         isMeasuring = false
+        guard !exchange(&isOutdated, with: false) else { return scheduleNext() }
         let inventory = survey.record(output, of: folders, took: loop.now.since(start)) {
             [stateFolder] in
             VolumeName($0).flatMap { try? Census(VolumePlace($0, root: stateFolder)).freshStart }
@@ -125,5 +143,8 @@ final class VolumeSampler {
         return names
     }
 
-    func close() { timer.take()?.close() }
+    func close() {
+        latent.close()
+        timer.take()?.close()
+    }
 }

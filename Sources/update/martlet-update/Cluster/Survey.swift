@@ -31,7 +31,11 @@ extension ClusterLink {
             let unit = String(decoding: $0.key.dropFirst(work.count), as: UTF8.self)
             guard let assignment = try? Assignment(decoding: $0.value.span) else { return }
             survey.assignments[unit] = assignment.target
-            if let name = try? UnitName(unit), UnitSpec(assignment.text, of: name).keepsData {
+            if let name = try? UnitName(unit),
+                UnitSpec(assignment.text, of: name).keeping(where: { volume in
+                    assignment.volumes.contains { $0.name == volume.name }
+                }).keepsData
+            {
                 survey.unitsWithData.insert(unit)
             }
         }

@@ -1,0 +1,103 @@
+package import Wire
+
+/// Decides which local edits of a relative mount go into its volume.
+///
+/// It compares three states of each path: the workstation's now, the workstation's at the last
+/// deployment, and the volume's. What has not been edited is never sent, however old it is.
+package struct MountMerge: Equatable, Sendable {
+    /// What happens to the volume's version of a disputed file.
+    package enum Choice: String, CaseIterable, Sendable {
+        case keep
+        case replace
+    }
+
+    package struct Edit: Equatable, Sendable {
+        package let local: MountEntry
+        fileprivate let sent: MountEntry
+        package fileprivate(set) var present: MountEntry
+
+        /// A database may hold its writes in another file for as long as it has this one open.
+        fileprivate var isConflict: Bool {
+            present.content != sent.content || present.isOpen && present.isBinary
+                || present.exists && local.exists && present.isDirectory != local.isDirectory
+        }
+
+        /// The volume may have the last copy of a file that the workstation lacks.
+        fileprivate var isDisputed: Bool { isConflict || !local.exists }
+        fileprivate var isBinary: Bool { local.isBinary || sent.isBinary || present.isBinary }
+    }
+
+    /// In the order of their paths.
+    package private(set) var edits: [Edit]
+    /// The volume has no record of a deployment: it began empty, or was imported.
+    private let isFirst: Bool
+
+    package init(local: [MountEntry], sent: [MountEntry]) {
+        let index = { (entries: [MountEntry]) in Dictionary(entries.map { ($0.path, $0) }) { $1 } }
+        let (new, old) = (index(local), index(sent))
+        isFirst = sent.isEmpty
+        edits = Set((local + sent).map(\.path)).sorted().compactMap { path in
+            let missing = MountEntry(path: path)
+            let edit = Edit(
+                local: new[path] ?? missing, sent: old[path] ?? missing, present: missing)
+            return edit.local.matches(edit.sent) ? nil : edit
+        }
+    }
+
+    /// Takes the volume's entry for each of `edits`, and drops those that it has already.
+    package mutating func compare(with present: [MountEntry]) {
+        edits = zip(edits, present).compactMap { edit, entry in
+            var edit = edit
+            edit.present = entry
+            return entry.matches(edit.local) ? nil : edit
+        }
+    }
+
+    /// The paths that both sides have changed.
+    package var conflicts: [String] { edits.filter(\.isConflict).map(\.local.path) }
+
+    /// The other paths that are gone from the workstation.
+    package var deletions: [String] {
+        edits.filter { $0.isDisputed && !$0.isConflict }.map(\.local.path)
+    }
+
+    /// False if the service has written a binary file that is in conflict. A mixture of two versions
+    /// of a database is neither.
+    package var mayReplace: Bool { !edits.contains { $0.isConflict && $0.present.isBinary } }
+
+    /// Nil if the operator has to choose.
+    package var obviousChoice: Choice? {
+        !edits.contains(where: \.isDisputed) || isFirst && !mayReplace ? .keep : nil
+    }
+
+    /// After a conflict over a binary file, new and binary files may be parts of the same database, so
+    /// only edits of text are still made.
+    package func accepted(_ choice: Choice) -> [Edit] {
+        if choice == .replace, mayReplace { return edits }
+        let isDatabase = edits.contains { $0.isConflict && $0.isBinary }
+        return edits.filter { !$0.isDisputed && (!isDatabase || $0.sent.isFile && !$0.isBinary) }
+    }
+}
+
+extension MountEntry {
+    package static let directory = "directory"
+    package static let special = "special"
+    package static let linkPrefix = "link:"
+
+    package var exists: Bool { !content.isEmpty }
+    package var isDirectory: Bool { content == MountEntry.directory }
+    package var isFile: Bool {
+        exists && !isDirectory && content != MountEntry.special && linkTarget == nil
+    }
+
+    package var linkTarget: String? {
+        let prefix = MountEntry.linkPrefix.utf8
+        guard content.utf8.starts(with: prefix) else { return nil }
+        return String(decoding: content.utf8.dropFirst(prefix.count), as: UTF8.self)
+    }
+
+    /// Of the mode only a file's executable bit counts, since the rest follows the umask.
+    fileprivate func matches(_ other: MountEntry) -> Bool {
+        content == other.content && (!isFile || (mode ^ other.mode) & 0o100 == 0)
+    }
+}
