@@ -26,6 +26,16 @@ import Wire
         cluster.advance(30)
     }
 
+    @Test mutating func aRolloutThatARestoreHasPausedJudgesNothing() throws {
+        try rebootCanary()
+        cluster.view.releaseRollout!.clusterID = 9
+        cluster.advance()
+        let paused = cluster.rollout
+        cluster.set(trial.unit, on: "w", crashes: true)
+        for _ in 0..<10 { cluster.advance(60) }
+        #expect(cluster.rollout == paused && paused.phase == .paused && !paused.rollingBack)
+    }
+
     @Test mutating func anApplicationMustStayHealthyOnTheCanary() throws {
         try rebootCanary()
         #expect(

@@ -24,6 +24,7 @@ extension ClusterView {
             return nil
         }
         let isHalted = rollout.phase == .halted
+        let rollback = rollout.phase == .paused ? "is paused in its rollback" : "is rolling back"
         return Finding(
             Problem(
                 kind == .release ? "rollout" : "rollout/config",
@@ -32,7 +33,7 @@ extension ClusterView {
                 .init(.rollout, kind == .release ? rollout.version : "cloud-config"),
                 isHalted
                     ? "has halted. The reason at that time: \(rollout.halt)"
-                    : "is rolling back: \(rollout.cause)",
+                    : "\(rollback): \(rollout.cause)",
                 run: "\(kind.command) rollout"))
     }
 }

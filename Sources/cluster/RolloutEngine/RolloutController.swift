@@ -58,6 +58,8 @@ package struct RolloutController {
         if rollout.isPlanning { beginIfPossible() }
         guard !rollout.isPlanning else { return }
         updateMachines()
+        // What is broken after a restore says nothing about the change. A resume takes a new baseline.
+        guard rollout.phase != .paused || rollout.halt != Self.restored else { return }
         let wasChanging = rollout.machines.contains(where: \.stage.isChanging)
         if !rollout.hasBaseline {
             guard wasChanging || isLegacy || rollout.rollingBack || areApplicationsSteady() else {
@@ -135,12 +137,14 @@ package struct RolloutController {
 
     // MARK: The record
 
+    private static let restored = "the store was restored from a backup"
+
     /// A backup has the rollout as it once was, and the operator may have ended it since.
     private mutating func pauseIfRestored() -> Bool {
         let (old, new) = (rollout.clusterID, cluster.store?.clusterID ?? 0)
         rollout.clusterID = new
         guard old != 0, old != new else { return false }
-        (rollout.phase, rollout.halt) = (.paused, "the store was restored from a backup")
+        (rollout.phase, rollout.halt) = (.paused, Self.restored)
         (rollout.current, rollout.trials, rollout.hasBaseline) = ("", [], false)
         rollout.attempt = max(rollout.attempt + 1, time * 1_000_000_000)
         for index in rollout.machines.indices where rollout.machines[index].stage != .done {
