@@ -177,8 +177,15 @@ def test_health_reports_a_lost_image_until_it_is_pushed_again():
     for name in keepers(digest):
         sh(name, f"rm {BLOBS}/{digest[7:]}")
     until("it is reported", lambda: kinds() == ["image-lost"])
+    unit = FOLDER / "waiting.container"
+    unit.write_text("[Container]\nImage=lost:1\nStopTimeout=0\n[X-Fleet]\nMachineID=n4\n")
+    martlet("unit", "start", unit, "--no-block")
+    until("the unit waits", lambda: "pulling" in martlet("unit", "list", "waiting").stdout)
     assert push(path)["sent_blobs"] == 1
     until("it is cleared", lambda: kinds() == [])
+    until("the unit runs", lambda: node("n4", "systemctl", "is-active", "waiting", check=False).returncode == 0)
+    assert "cannot pull 'lost" not in sh("n4", "journalctl -o cat -u martlet-scheduler")
+    martlet("unit", "destroy", "waiting", "--yes")
 
 
 @slow

@@ -12,7 +12,7 @@ import re
 import tarfile
 import time
 
-from container_images import PROBE, save, start_plain
+from container_images import PROBE, push, save, start_plain
 from dashboard_pages import browser, serve
 from image_nodes import main, needs, node, reboot, rig, slow, until
 from nodes import rig_folder
@@ -20,6 +20,7 @@ from releases import FOLDER, martlet, query, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, open_backup, rows, states
 
 DATA = f"{VOLUMES}/notes/_data"
+STANDBY_IMAGES = "/var/lib/martlet/scheduler/.standby-images"
 # It appends to one volume and then to the other, so a consistent copy has at most one line more in the first.
 NOTES = f"""\
 [Container]
@@ -232,6 +233,15 @@ def test_a_standby_in_another_zone_is_consistent_and_misses_no_write():
     difference = lines("n2", copy) - lines("n2", copy.replace("/notes/", "/notes-index/"))
     assert sh("n2", f"cat {copy}/files/linked") == "z"
     assert difference in (0, 1)
+
+
+@needs(test_a_standby_in_another_zone_is_consistent_and_misses_no_write)
+def test_the_standby_pulls_a_new_image_and_keeps_it():
+    # The new unit file resolves the tag again.
+    image = f"{PROBE.rpartition(':')[0]}@{push('cases/probe:1', 'second')}"
+    update("Standby=3s pause=61s\n")
+    until("n2 has it", lambda: sh("n2", f"podman image exists {image} && grep -F {image} {STANDBY_IMAGES} || true"))
+    sh("n2", f"/usr/lib/martlet/bin/martlet-container gc --force && podman image exists {image}")
 
 
 def test_a_frozen_unit_survives_a_reload_a_restart_and_kills():

@@ -10,6 +10,7 @@ import Wire
 final class Bench {
     private(set) var view = ClusterView()
     private(set) var tasks: [String: [VolumeTask]] = [:]
+    private(set) var standbyImages: [String: [String]] = [:]
     var (cluster, term) = (UInt64(1), Int64(1))
     var failing: VolumeAction?
     var isPermanent = true
@@ -104,6 +105,7 @@ final class Bench {
 
     private func answer(_ list: VolumeTasks?, _ machine: [UInt8]) {
         tasks[String(decoding: machine, as: UTF8.self)] = list?.tasks
+        standbyImages[String(decoding: machine, as: UTF8.self)] = list?.standbyImages.map(\.image)
         let reports = (list?.tasks ?? []).map {
             VolumeTaskReport(
                 name: $0.name, done: $0.action != failing,

@@ -30,4 +30,7 @@ package enum Limits {
     /// A push fails if the machines make no copy for this long, plus a second for so many bytes.
     static let stall = Instant.Span.seconds(30)
     static let slowestCopy: UInt64 = 1 << 20
+    /// How long a load waits for a blob that no machine has, and for one whose holders fail.
+    static let missingBlob = Instant.Span.seconds(600)
+    static let failingHolders = Instant.Span.seconds(60)
 }

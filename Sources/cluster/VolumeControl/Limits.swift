@@ -2,6 +2,9 @@ internal import Base
 
 /// The limits and timeouts of operations on volumes.
 enum Limits {
+    /// When a standby's machine pulls an image again after a failure, and after a success.
+    static let imageRetry = Instant.Span.seconds(300)
+    static let imageCheck = Instant.Span.seconds(3_600)
     /// The attempts of a move. Each continues with what the last has copied.
     static let attempts: UInt32 = 5
     static let retryPause = Instant.Span.seconds(2)

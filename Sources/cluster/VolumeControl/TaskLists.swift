@@ -17,8 +17,13 @@ struct TaskLists {
         for operation in draft.transfers.operations where operation.isUnderWay {
             for (machine, task) in tasks(of: operation) { lists[machine, default: []].append(task) }
         }
+        let images = standbyImages
+        lists.merge(images.mapValues { _ in [] }, uniquingKeysWith: +)
         for machine in Set(lists.keys).union(draft.work.revisions.keys).sorted() {
-            let list = lists[machine].map { VolumeTasks(tasks: $0, cluster: draft.context.cluster) }
+            let list = lists[machine].map {
+                VolumeTasks(
+                    tasks: $0, cluster: draft.context.cluster, standbyImages: images[machine] ?? [])
+            }
             guard list != draft.work.tasks[machine] else { continue }
             draft.write(
                 SystemKeys.volumeTasks + machine.utf8, list?.encoded,
@@ -93,6 +98,18 @@ struct TaskLists {
             keep: others.map { Hex.id($0.id) }, baseCopy: standby?.id ?? 0,
             secret: draft.context.secret(),
             images: operation.kind == .move ? images(of: group) : [])
+    }
+
+    /// By machine. They follow the unit files, and do not wait for the next copy.
+    private var standbyImages: [String: [VolumeImage]] {
+        var found: [String: [VolumeImage]] = [:]
+        for copy in draft.transfers.copies
+        where copy.role == .standby && draft.view.machines[copy.machine] != nil {
+            guard let group = draft.group(of: copy.contents, on: copy.source) else { continue }
+            for image in images(of: group) { found[copy.machine, default: []].append(image) }
+        }
+        // The order of the copies changes with each new one.
+        return found.mapValues { $0.sorted { $0.unit < $1.unit } }
     }
 
     private func images(of group: VolumeGroup) -> [VolumeImage] {

@@ -6,7 +6,7 @@
 ///   `AutomaticOperations` starts what nobody has to ask for, and `TaskLists` tells the machines.
 /// - `LossUpkeep` records lost data, until `VolumePruning` accepts that.
 /// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
-/// - `VolumeWorker` runs on each machine, and orders its tasks.
+/// - `VolumeWorker` runs on each machine, and orders its tasks. `StandbyImages` orders its pulls.
 /// - `VolumeTargets` says which machines can take a volume.
 ///
 /// Invariants:

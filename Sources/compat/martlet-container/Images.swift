@@ -12,6 +12,8 @@ enum Images {
         "/etc/systemd/system", "/run/systemd/system", "/run/systemd/generator",
         "/run/systemd/transient", "/etc/containers/systemd", "/usr/lib/systemd/system",
     ]
+    /// The scheduler lists the images that a promotion on this machine would need.
+    private static let standbyImages = "/var/lib/martlet/scheduler/.standby-images"
 
     /// Prints the digest if the image came from its registry. A local copy serves when that fails.
     static func pull(_ image: String) throws(Failure) {
@@ -44,6 +46,7 @@ enum Images {
         guard isForced || usedPercent >= ImageCollection.highPercent else { return }
         var collection = ImageCollection()
         for folder in unitFolders { keepImages(namedBelow: folder, &collection) }
+        collection.keepImages(namedIn: ThisProcess.text(at: standbyImages) ?? "")
         let images = try Podman.list(["images"])
         for id in collection.candidates(among: images) {
             guard isForced || usedPercent >= ImageCollection.lowPercent else { return }

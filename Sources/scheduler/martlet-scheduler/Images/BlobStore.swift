@@ -31,9 +31,13 @@ final class BlobStore {
     /// The first one is being verified.
     private var suspects: [BlobID] = []
     private var nextScrub: Instant
+    /// The next attempts of `copy`.
+    private var retries: [() -> Void] = []
+    private var retryTimer: Timer?
 
     private static let parallelFetches = 2
     private static let planDelay = Instant.Span.milliseconds(2)
+    private static let retryPause = Instant.Span.seconds(2)
     private static let repairReport = Instant.Span.seconds(1)
     /// How often the files are looked at, and how often all of them are read.
     private static let inspection = Instant.Span.seconds(30)
@@ -52,6 +56,7 @@ final class BlobStore {
         nextScrub = client.loop.now + BlobStore.firstScrub
         planTimer = Timer(on: loop) { [weak self] _ in self?.plan() }
         scrubTimer = Timer(on: loop) { [weak self] _ in self?.inspect() }
+        retryTimer = Timer(on: loop) { [weak self] _ in self?.retry() }
         for (blob, size) in files.recover() {
             keeper.found(blob, size: size)
             stamps[blob] = FileStamp(of: files.path(of: blob))
@@ -130,6 +135,37 @@ final class BlobStore {
     /// The other machines that have the blob.
     func holders(of blob: BlobID) -> [BlobPlacement.Machine] {
         BlobPlacement(keeper.records.inventories).holders(of: blob).filter { $0.holder != holder }
+    }
+
+    /// Copies a blob from this machine or another, and waits for one to have it as `BlobWait` says.
+    func copy(
+        _ blob: ImageBlob, to file: BlobDisk.Destination, wait: BlobWait = BlobWait(),
+        then: @escaping BlobCopier.Then
+    ) {
+        copyOnce(blob, to: file) { [self] result in
+            var wait = wait
+            guard case .failure(.unavailable) = result,
+                wait.goesOn(hasHolders: !holders(of: blob.sha256).isEmpty, at: loop.now)
+            else { return then(result) }
+            if retries.isEmpty { retryTimer?.start(after: BlobStore.retryPause) }
+            retries.append { [weak self] in self?.copy(blob, to: file, wait: wait, then: then) }
+        }
+    }
+
+    private func retry() { for attempt in exchange(&retries, with: []) { attempt() } }
+
+    private func copyOnce(
+        _ blob: ImageBlob, to file: BlobDisk.Destination, then: @escaping BlobCopier.Then
+    ) {
+        let fetch = { [self] in
+            copier.fetch(blob, from: holders(of: blob.sha256), to: file, then: then)
+        }
+        guard keeper.held[blob.sha256] != nil else { return fetch() }
+        copier.copyLocal(blob.sha256, to: file) { [self] result in
+            guard result == .failure(.damaged) else { return then(result) }
+            verify(blob.sha256)
+            fetch()
+        }
     }
 
     private func startFetches() {
@@ -220,6 +256,7 @@ final class BlobStore {
     func close() {
         replica?.cancel()
         planTimer.take()?.close()
+        retryTimer.take()?.close()
         scrubTimer.take()?.close()
         inventory.close()
         files.close()

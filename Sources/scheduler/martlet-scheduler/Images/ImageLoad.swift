@@ -62,7 +62,7 @@ final class ImageLoad {
 
     private func write(_ files: ArraySlice<ImageLayout.File>, then done: @escaping () -> Void) {
         guard let file = files.first, let stage else { return done() }
-        copy(file.blob, to: .content("\(stage)/\(file.name)")) { [self] result in
+        store.copy(file.blob, to: .content("\(stage)/\(file.name)")) { [self] result in
             guard case .failure(let error) = result else {
                 return write(files.dropFirst(), then: done)
             }
@@ -70,20 +70,6 @@ final class ImageLoad {
                 return finish("cannot get its blob \(file.blob.digest.prefix(19)): \(error.reason)")
             }
             finish(error.reason)
-        }
-    }
-
-    private func copy(
-        _ blob: ImageBlob, to file: BlobDisk.Destination, then: @escaping BlobCopier.Then
-    ) {
-        let fetch = { [store] in
-            store.copier.fetch(blob, from: store.holders(of: blob.sha256), to: file, then: then)
-        }
-        guard store.keeper.held[blob.sha256] != nil else { return fetch() }
-        store.copier.copyLocal(blob.sha256, to: file) { [store] result in
-            guard result == .failure(.damaged) else { return then(result) }
-            store.verify(blob.sha256)
-            fetch()
         }
     }
 

@@ -18,6 +18,7 @@ final class VolumeShell {
     private let options: Options
     private let sampler: VolumeSampler
     private let images: ImageShell
+    private let standbyImages: StandbyImageShell
     private let reports: LeasedRecords
     private let tasksKey: [UInt8]
     private var worker = VolumeWorker()
@@ -37,6 +38,7 @@ final class VolumeShell {
         (self.client, self.options) = (client, options)
         (self.sampler, self.images) = (sampler, images)
         departures = VolumeDepartures(client, options)
+        standbyImages = StandbyImageShell(on: client.loop, options, images, log)
         tasksKey = SystemKeys.volumeTasks + options.machine.utf8
         reports = LeasedRecords(client) {
             if let reason = $0 { log.warning("cannot report on this machine's volumes: \(reason)") }
@@ -52,7 +54,9 @@ final class VolumeShell {
             var value: [UInt8]??
             notice.replay(reset: { value = .some(nil) }, apply: { value = .some($1) })
             guard let self, let value else { return }
-            worker.set(VolumeTasks(stored: value), cluster: client.clusterID).forEach(perform)
+            let list = VolumeTasks(stored: value)
+            standbyImages.set(list?.standbyImages ?? [])
+            worker.set(list, cluster: client.clusterID).forEach(perform)
             plan()
         }
     }
@@ -127,6 +131,7 @@ final class VolumeShell {
         timer.take()?.close()
         replica?.cancel()
         for job in jobs.values { job.stop() }
+        standbyImages.close()
         reports.close()
     }
 }
