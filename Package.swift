@@ -170,7 +170,7 @@ let package = Package(
         library("host/UnitFiles", ["Containers", "Base"]),
         library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
-        library("host/ObjectStorage", ["Fetch", "Daemon", "CExpat", "CTLS", "Base"]),
+        library("host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(
@@ -520,7 +520,7 @@ let package = Package(
             "cli/Command",
             [
                 "ComposeCommands",
-                "IngressCommands",
+                "IngressCommands", "Problems",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
                 "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
                 "ClusterQueries", "CommandBase", "ServiceCommands", "StoreCommands", "UnitCommands",
@@ -585,7 +585,7 @@ let package = Package(
         tests("WALTests", ["WAL", "Base"]),
         tests("ArchiveTests", ["Archive", "Base"]),
         tests("BackupsTests", ["Backups"]),
-        tests("ObjectStorageTests", ["ObjectStorage", "Backups"]),
+        tests("ObjectStorageTests", ["ObjectStorage", "Backups", "Base"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
         tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
         tests("DiskTests", ["Disk", "CLMDB", "WAL", "MVCC", "Base"]),

@@ -19,8 +19,12 @@ private func bucket(_ address: String, _ more: [String: String] = [:]) throws ->
         #expect(try bucket("s3://a.b")?.url(of: "f") == "https://s3.us-east-1.amazonaws.com/a.b/f")
         let own = try bucket("s3://b/x", ["AWS_ENDPOINT_URL": "http://[::1]:9000/"])
         #expect(
-            own?.listingURL(prefix: "s-", after: "x/a b+")
+            own?.listingURL(prefix: "s-", from: .after(key: "x/a b+"))
                 == "http://[::1]:9000/b/?list-type=2&prefix=x%2Fs-&start-after=x%2Fa%20b%2B")
+        #expect(
+            own?.listingURL(prefix: "", from: .token("1/="))
+                == "http://[::1]:9000/b/?continuation-token=1%2F%3D&list-type=2&prefix=x%2F")
+        #expect(own?.usesTLS == false && amazon?.usesTLS == true)
     }
 
     @Test(arguments: [
@@ -49,7 +53,8 @@ private func bucket(_ address: String, _ more: [String: String] = [:]) throws ->
             </ListBucketResult>
             """
         let listing = try BucketListing(Array(body.utf8))
-        #expect(listing.isTruncated && listing.objects == [StoredObject(name: "a&b", size: 3)])
+        #expect(listing.next == .after(key: "a&b"))
+        #expect(listing.objects == [StoredObject(name: "a&b", size: 3)])
     }
 
     @Test(arguments: [
@@ -61,10 +66,30 @@ private func bucket(_ address: String, _ more: [String: String] = [:]) throws ->
         #expect(throws: StorageFailure.self) { try BucketListing(Array(body.utf8)) }
     }
 
+    @Test func aPageWithoutKeysMayBeFollowedByMore() throws {
+        let body = """
+            <ListBucketResult><IsTruncated>true</IsTruncated>
+            <NextContinuationToken>t</NextContinuationToken></ListBucketResult>
+            """
+        #expect(try BucketListing(Array(body.utf8)).next == .token("t"))
+    }
+
+    @Test(arguments: [
+        (500, "", true, false), (503, "SlowDown", true, false), (429, "", true, false),
+        (400, "RequestTimeout", true, false), (400, "InvalidRequest", false, false),
+        (403, "AccessDenied", false, false), (501, "", false, false),
+        (404, "NoSuchKey", false, true), (404, "NoSuchBucket", false, false),
+    ])
+    func refusalsAreToldApart(status: Int, code: String, isTransient: Bool, isMissing: Bool) {
+        let refusal = BucketRefusal(
+            status: status, body: Array("<Error><Code>\(code)</Code></Error>".utf8))
+        #expect(refusal.isTransient == isTransient && refusal.isMissingObject == isMissing)
+    }
+
     @Test func aRefusalGivesItsCodeAlone() {
         let body = "<Error><Code>InvalidAccessKeyId</Code><Message>AKID</Message></Error>"
         #expect(
-            StorageFailure(status: 403, body: Array(body.utf8)).description
+            BucketRefusal(status: 403, body: Array(body.utf8)).failure.description
                 == "the server does not know the access key (HTTP status 403, InvalidAccessKeyId)")
     }
 }

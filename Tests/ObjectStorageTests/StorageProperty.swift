@@ -10,7 +10,7 @@ func storageComplaint(_ bytes: [UInt8]) -> String? {
     if let listing = try? BucketListing(bytes), listing.objects.contains(where: { $0.size < 0 }) {
         return "a size is negative"
     }
-    let refusal = StorageFailure(status: 403, body: bytes).description
+    let refusal = BucketRefusal(status: 403, body: bytes).failure.description
     guard refusal.utf8.count < 200, refusal.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
         return "a server's text is repeated: \(refusal)"
     }
@@ -23,7 +23,8 @@ func storageComplaint(_ bytes: [UInt8]) -> String? {
     else { return nil }
     guard (try? StorageLocation(location.json)) == location else { return "\(location) changes" }
     guard case .bucket(let bucket) = location else { return nil }
-    let url = bucket.listingURL(prefix: "store-", after: text)
+    let url = bucket.listingURL(
+        prefix: "store-", from: (try? BucketListing(bytes))?.next ?? .token(text))
     let isPlain = url.utf8.allSatisfy { (0x21..<0x7F).contains($0) && !"@#".utf8.contains($0) }
     return isPlain && url.count(where: { $0 == "?" }) == 1 ? nil : "a URL is malformed: \(url)"
 }

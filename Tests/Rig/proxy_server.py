@@ -43,8 +43,8 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     address, port, pem, path = sys.argv[1:]
-    server = http.server.ThreadingHTTPServer((address, int(port)), Proxy)
-    server.log, server.objects, server.is_down = path, {}, False
+    server = s3_stand_in.Bucket((address, int(port)), Proxy)
+    server.log = path
     server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     server.tls.load_cert_chain(pem)
     # A metadata service on the next port, which the proxy does not serve.

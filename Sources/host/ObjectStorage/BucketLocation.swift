@@ -71,6 +71,8 @@ package struct BucketLocation: Equatable, Sendable {
 
     package var address: String { Self.scheme + "\(bucket)/\(prefix)".dropLast() }
 
+    package var usesTLS: Bool { endpoint?.hasPrefix("http://") != true }
+
     /// Whether the credentials expire by themselves.
     package var isTemporary: Bool { sessionToken != nil }
 
@@ -94,9 +96,13 @@ package struct BucketLocation: Equatable, Sendable {
     }
 
     /// The parameters are sorted and encoded as the signature requires.
-    package func listingURL(prefix: String, after key: String?) -> String {
-        url(of: "") + "?list-type=2&prefix=\(Self.encoded(self.prefix + prefix))"
-            + (key.map { "&start-after=\(Self.encoded($0))" } ?? "")
+    package func listingURL(prefix: String, from cursor: BucketListing.Cursor) -> String {
+        let query = "list-type=2&prefix=\(Self.encoded(self.prefix + prefix))"
+        return switch cursor {
+        case .start: "\(url(of: ""))?\(query)"
+        case .token(let token): "\(url(of: ""))?continuation-token=\(Self.encoded(token))&\(query)"
+        case .after(let key): "\(url(of: ""))?\(query)&start-after=\(Self.encoded(key))"
+        }
     }
 
     private static func encoded(_ text: String) -> String {

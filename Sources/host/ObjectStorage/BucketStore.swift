@@ -1,14 +1,19 @@
+internal import Base
 internal import Daemon
+internal import EventLoop
 internal import Fetch
+internal import Glibc
 
 /// The objects under a prefix of an S3 bucket.
-struct BucketStore: ObjectStore {
+final class BucketStore: ObjectStore {
     /// Of no bytes.
     private static let emptySHA256 =
         "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
     private let location: BucketLocation
     private let client: SigningClient
+    private var retries = BucketRetries(
+        generator: SeededGenerator(seed: Loop.seed(), name: "bucket"))
 
     init(_ location: BucketLocation) {
         self.location = location
@@ -21,19 +26,24 @@ struct BucketStore: ObjectStore {
 
     func list(prefix: String) throws(StorageFailure) -> [StoredObject] {
         var objects: [StoredObject] = []
-        for _ in 0..<Limits.listingPages {
-            let page = try page(location.listingURL(prefix: prefix, after: objects.last?.name))
+        var (cursor, seen) = (BucketListing.Cursor.start, Set<BucketListing.Cursor>())
+        while seen.insert(cursor).inserted, seen.count <= Limits.listingPages {
+            let page = try page(location.listingURL(prefix: prefix, from: cursor))
             objects += page.objects
-            if !page.isTruncated { return names(of: objects, with: prefix) }
+            guard let next = page.next else { return names(of: objects, with: prefix) }
+            cursor = next
         }
-        throw StorageFailure("its listing has more than \(Limits.listingPages) pages")
+        throw StorageFailure("its listing does not end")
     }
 
     private func page(_ url: String) throws(StorageFailure) -> BucketListing {
         var body: [UInt8] = []
-        try send(.get, url) { bytes in
-            body += bytes
-            return body.count <= Limits.listingBytes
+        try repeating { () throws(StorageFailure) in
+            body = []
+            return try send(.get, url) { bytes in
+                body += bytes
+                return body.count <= Limits.listingBytes
+            }
         }
         return try BucketListing(body)
     }
@@ -45,36 +55,76 @@ struct BucketStore: ObjectStore {
             .filter { !$0.name.contains("/") }.sorted { $0.name < $1.name }
     }
 
+    /// A later attempt skips the bytes that `receive` has had.
     func get(_ name: String, receive: ([UInt8]) -> Bool) throws(StorageFailure) {
-        try send(.get, location.url(of: name), receive: receive)
+        var delivered = 0
+        try repeating { () throws(StorageFailure) in
+            var position = 0
+            return try send(.get, location.url(of: name)) { bytes in
+                position += bytes.count
+                guard position > delivered else { return true }
+                retries.served()
+                defer { delivered = position }
+                return receive(Array(bytes.suffix(position - delivered)))
+            }
+        }
     }
 
-    /// The signature covers the SHA-256, and the server refuses a body that has another.
+    /// The signature covers the SHA-256, and the server refuses a body that has another. A bucket with
+    /// Object Lock also requires the MD5.
     func put(_ name: String, _ file: FileDescriptor) throws(StorageFailure) {
         let digest = try withFiles { () throws(FileError) in try FileDigest(file) }
         guard digest.size <= Limits.uploadBytes else {
             throw StorageFailure("the file is larger than \(Limits.uploadBytes >> 30) GiB")
         }
-        try send(
-            .put(file: file.raw, size: digest.size), location.url(of: name), sha256: digest.sha256)
+        let md5 = try withFiles { () throws(FileError) in try FileDigest(file, .md5) }
+        try repeating { () throws(StorageFailure) in
+            try withFiles { () throws(FileError) in try file.rewind() }
+            return try send(
+                .put(file: file.raw, size: digest.size), location.url(of: name),
+                sha256: Hex.text(digest.bytes),
+                headers: ["content-md5: \(Base64.encode(md5.bytes))"])
+        }
     }
 
-    func delete(_ name: String) throws(StorageFailure) { try send(.delete, location.url(of: name)) }
+    func delete(_ name: String) throws(StorageFailure) {
+        try repeating { () throws(StorageFailure) in try send(.delete, location.url(of: name)) }
+    }
 
+    private enum Attempt {
+        case succeeded
+        case transient(StorageFailure)
+    }
+
+    private func repeating(_ attempt: () throws(StorageFailure) -> Attempt) throws(StorageFailure) {
+        retries.beginRequest()
+        while case .transient(let failure) = try attempt() {
+            guard let pause = retries.failed(at: Loop.clock) else { throw failure }
+            usleep(UInt32(clamping: pause.nanoseconds / 1_000))
+        }
+        retries.served()
+    }
+
+    /// Throws a failure that another attempt would have too.
     private func send(
         _ method: SigningClient.Method, _ url: String, sha256: String = emptySHA256,
-        receive: ([UInt8]) -> Bool = { _ in true }
-    ) throws(StorageFailure) {
-        let headers =
-            ["x-amz-content-sha256: \(sha256)"]
-            + (location.sessionToken.map { ["x-amz-security-token: \($0)"] } ?? [])
+        headers: [String] = [], receive: ([UInt8]) -> Bool = { _ in true }
+    ) throws(StorageFailure) -> Attempt {
+        let token = location.sessionToken.map { ["x-amz-security-token: \($0)"] } ?? []
+        let headers = headers + ["x-amz-content-sha256: \(sha256)"] + token
         do throws(SigningClient.Failure) {
             try client.send(method, url, headers: headers, receive: receive)
+            return .succeeded
         } catch {
             switch error {
             case .stopped: throw StorageFailure("the transfer was stopped")
-            case .refused(let status, let body): throw StorageFailure(status: status, body: body)
-            case .failed(let reason): throw StorageFailure("the request failed: \(reason)")
+            case .failed(let reason):
+                return .transient(StorageFailure("the request failed: \(reason)"))
+            case .refused(let status, let body):
+                let refusal = BucketRefusal(status: status, body: body)
+                if case .delete = method, refusal.isMissingObject { return .succeeded }
+                guard refusal.isTransient else { throw refusal.failure }
+                return .transient(refusal.failure)
             }
         }
     }

@@ -1,29 +1,30 @@
-internal import Base
 internal import CTLS
 internal import Daemon
 
-/// The size and the SHA-256 of a file.
+/// The size and a digest of a file.
 struct FileDigest: Equatable {
-    let size: Int
-    /// In hexadecimal.
-    let sha256: String
+    enum Algorithm { case sha256, md5 }
 
-    /// Leaves the file at its start.
-    init(_ file: FileDescriptor) throws(FileError) {
+    let size: Int
+    let bytes: [UInt8]
+
+    init(_ file: FileDescriptor, _ algorithm: Algorithm = .sha256) throws(FileError) {
         let context = unsafe EVP_MD_CTX_new()
         defer { unsafe EVP_MD_CTX_free(context) }
-        let status = unsafe EVP_DigestInit_ex(context, EVP_sha256(), nil)
-        precondition(status == 1, "libcrypto has SHA-256")
+        let failure = FileError.other("cannot compute the \(algorithm) digest")
+        guard
+            unsafe EVP_DigestInit_ex(context, algorithm == .md5 ? EVP_md5() : EVP_sha256(), nil)
+                == 1
+        else { throw failure }
         var size = 0
         let isHashed = try file.readBlocks { block in
             size += block.count
             return unsafe EVP_DigestUpdate(context, block, block.count) == 1
         }
-        var digest = [UInt8](repeating: 0, count: 32)
-        guard isHashed, unsafe EVP_DigestFinal_ex(context, &digest, nil) == 1 else {
-            throw .other("cannot compute the SHA-256")
+        var (digest, count) = ([UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE)), UInt32(0))
+        guard isHashed, unsafe EVP_DigestFinal_ex(context, &digest, &count) == 1 else {
+            throw failure
         }
-        try file.rewind()
-        (self.size, sha256) = (size, Hex.text(digest))
+        (self.size, bytes) = (size, Array(digest.prefix(Int(count))))
     }
 }

@@ -6,9 +6,15 @@ enum Limits {
     static let block = 256 << 10
     /// How long connecting may take, and how long a transfer may stall.
     static let timeout = Instant.Span.seconds(30)
+    /// The attempts at one request, and the pauses between them, which add up to about two minutes.
+    static let attempts = 14
+    static let firstPause = Instant.Span.milliseconds(100)
+    static let longestPause = Instant.Span.seconds(30)
+    /// How long a request is repeated if the server has not served any.
+    static let firstContact = Instant.Span.seconds(2)
     /// The bytes of one page of a listing, the pages of a listing, and the nesting of XML.
     static let listingBytes = 8 << 20
-    static let listingPages = 200
+    static let listingPages = 100_000
     static let depth = 16
     /// The bytes of an address, and of each other setting but the CAs.
     static let settingBytes = 4_096

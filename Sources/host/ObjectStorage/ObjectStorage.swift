@@ -5,10 +5,11 @@
 ///
 /// Invariants:
 /// - An object gets its name only when it is complete and its SHA-256 has been compared.
+/// - A listing is complete, or a failure. A bucket's request fails only after `BucketRetries`.
 /// - No failure's text contains a credential, or text of a server that could repeat one.
 ///
-/// Imports: `Fetch`, `Daemon`, `CExpat`, `CTLS`, `Base`, the C library. Never: the meaning of an
-/// object, the store.
+/// Imports: `Fetch`, `Daemon`, `EventLoop`, `CExpat`, `CTLS`, `Base`, the C library. Never: the
+/// meaning of an object, the store.
 internal import Base
 package import Daemon
 internal import Glibc
