@@ -53,6 +53,26 @@ private func backup(
         #expect(schedule().isDue([backup(noon + day)]))
     }
 
+    @Test func aChangeMakesOneBackupDueAndOneMemberSendsIt() {
+        var (first, second) = (schedule(), schedule(at: noon + 60))
+        (first.lastChange, second.lastChange) = (8, 8)
+        let (old, new) = (backup(noon - 60), BackupName(first, revision: 8))
+        #expect(first.isDue([old]) && first.sends(new, to: [old]))
+        #expect(!second.isDue([old, new]))
+        #expect(!second.sends(BackupName(second, revision: 9), to: [old, new]))
+    }
+
+    @Test func frequentDeploymentsLeaveTheHourlyBackups() {
+        var kept: [BackupName] = []
+        for time in stride(from: noon - 10 * hour, through: noon, by: 300) {
+            kept.insert(backup(time), at: 0)
+            let expired = schedule(at: time).expiredOfStore(kept, .member)
+            kept.removeAll(where: expired.contains)
+        }
+        let minutes: [UInt64] = kept.map { (noon - $0.time) / 60 }
+        #expect(minutes == [0, 5, 10, 15, 20, 25, 65, 125, 185, 245])
+    }
+
     @Test func threeMembersSendAboutOneBackupAnHour() {
         var (kept, target) = ([[BackupName]](repeating: [], count: 3), [BackupName]())
         for minute in 0..<24 * 60 {
@@ -111,6 +131,15 @@ private func backup(
         let empty = backup(noon, series: other, isEmpty: true)
         #expect(choice(backup(noon - day), empty) == .newest(backup(noon - day)))
         #expect(choice(empty) == .onlyEmpty(empty))
+    }
+
+    @Test func anEmptyClusterIsToldOnlyOfAnEarlierOneWithData() {
+        let lost = backup(noon - day)
+        let all = [lost, backup(noon, series: other, isEmpty: true)]
+        #expect(BackupChoice.unrestored(among: all, keyIDs: [key], series: nil) == lost)
+        #expect(BackupChoice.unrestored(among: all, keyIDs: [key], series: other) == lost)
+        #expect(BackupChoice.unrestored(among: all, keyIDs: [key], series: real) == nil)
+        #expect(BackupChoice.unrestored(among: all, keyIDs: [newKey], series: other) == nil)
     }
 
     @Test func theOperatorChoosesBetweenTwoClustersWithData() {

@@ -113,7 +113,12 @@ def check_bucket(folder, bucket, variables):
     for number in range(3):
         site.call("store", "put", f"large{number}", "-", stdin="x" * 900_000)
     names = [site.run("--now")["taken"] for _ in range(5)]
-    assert offline_names(cluster) == names[:0:-1]
+    if len({name[:len("store-20270115T12")] for name in names[:2]}) == 2:
+        # The first is the last of its hour, and stays.
+        earlier, names = names[:1], [*names[1:], site.run("--now")["taken"]]
+    else:
+        earlier = []
+    assert offline_names(cluster) == names[:0:-1] + earlier
     site.kill()
 
     copy = pathlib.Path(folder, "copy")

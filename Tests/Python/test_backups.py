@@ -111,12 +111,64 @@ def test_an_empty_new_cluster_leaves_the_lost_one_s_backups_alone(folder):
 def test_a_bucket_gets_signed_requests(folder):
     with s3_stand_in.StandIn() as server:
         site = check_bucket(folder, s3_stand_in.BUCKET, server.variables)
-        assert not any(b"hello" in content for content in server.objects.values()) and len(server.objects) == 4
+        assert not any(b"hello" in content for content in server.objects.values())
+        assert sorted(server.objects) == sorted(f"site/a/{name}" for name in offline_names(site.cluster))
         server.is_down = True
         name = site.run("--now", code=1)["taken"]
         assert "503" in site.problems()["backup-not-sent"] and name in site.files()
         server.is_down, server.objects = False, {}
         assert site.run()["sent_to"] and offline_names(site.cluster) == [name] and site.problems() == {}
+
+
+def test_a_bucket_that_fails_every_other_request(folder):
+    site = Site(folder, init(folder)).start().fill()
+    site.call("store", "put", "large", "-", stdin="x" * 300_000)
+    with s3_stand_in.StandIn(fails_every=2) as server:
+        variables = server.variables | {"AWS_CA_BUNDLE": f"{folder}/not-read-without-tls"}
+        site.call("backup", "target", "set", "s3://backups", "--keep", "1", "--keep-days", "0", variables=variables)
+        server.kinds = ["cut"]
+        name = [site.run("--now")["taken"] for _ in range(2)][-1]
+        martlet("backup", "get", "latest", "--offline", site.cluster, "--output", f"{folder}/copy")
+        assert server.objects == {name: pathlib.Path(folder, "copy").read_bytes()}
+
+        # A listing of more than 200 pages.
+        server.objects |= {aged(name, hours): b"" for hours in range(1, 210)}
+        server.fails_every, server.page, server.refused = 0, 1, {"DELETE"}
+        name = site.run("--now", code=1)["taken"]
+        assert site.run(code=1)["taken"] is None and list(site.problems()) == ["backup-not-deleted"]
+        server.refused = set()
+        site.run()
+        assert list(server.objects) == [name] and site.problems() == {}
+
+
+def test_an_empty_cluster_beside_a_target_with_data_is_a_warning(folder):
+    cluster, target = init(folder), pathlib.Path(folder, "target")
+    target.mkdir()
+    lost = Site(folder, cluster).start()
+    lost.call("backup", "target", "set", target)
+    lost.run()
+    assert "is empty" not in lost.call("health").stdout
+    lost.fill().run()
+    lost.kill()
+
+    new = Site(folder, cluster, "m2").start()
+    assert f"cluster recover '{cluster}' --backup latest" in new.call("health").stdout
+    assert f"is empty, but '{target}' has a backup" in new.call("status").stdout
+    target.rename(f"{folder}/unmounted")
+    assert "may have data: cannot list" in new.call("health").stdout
+    assert "is empty" not in new.fill().call("health").stdout
+
+
+def test_a_deployment_makes_a_backup_due(folder):
+    site = Site(folder, init(folder)).start().fill()
+    site.run()
+    for name in "bac":
+        unit = pathlib.Path(folder, f"{name}.service")
+        unit.write_text("[Service]\nExecStart=/bin/true\n")
+        site.call("unit", "submit", unit)
+        assert site.run()["taken"]
+    site.call("store", "put", "k", "v")
+    assert site.run()["taken"] is None
 
 
 def test_backups_leave_room_for_the_store(folder):

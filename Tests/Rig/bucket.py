@@ -1,5 +1,6 @@
 """An S3 bucket on the rig's bridge, which outlives the cluster's machines."""
 
+import json
 import os
 import signal
 import sys
@@ -8,23 +9,37 @@ import acme
 from nodes import rig, until
 
 # nodes.py has put its folder on the path.
-from s3_stand_in import BUCKET, KEY_ID, REGION, SECRET, StandIn
+from s3_stand_in import BUCKET, KEY_ID, REGION, SECRET, Handler, StandIn
 
 PORT = 9000
 ENDPOINT = f"http://{acme.BRIDGE}:{PORT}"
 
 
-def start():
+class Inspected(Handler):
+    def do_GET(self):
+        if self.path != "/state":
+            self.serve()
+            return
+        sizes = {key: len(content) for key, content in self.server.objects.copy().items()}
+        counts = {name: getattr(self.server, name) for name in ("requests", "faults", "received")}
+        self.reply(200, json.dumps({"objects": sizes, **counts}).encode())
+
+
+def state():
+    """The size of each of the `objects`, and the numbers of `requests`, `faults` and bytes `received`."""
+    return json.loads(acme.outside_curl(f"{ENDPOINT}/state").stdout or "null")
+
+
+def start(fails_every=20):
     """Serves it until the rig goes down, sets the variables that reach it, and returns its address."""
-    rig("spawn", sys.executable, __file__)
-    until("the bucket answers", lambda: acme.outside_curl(ENDPOINT).stdout)
+    rig("spawn", sys.executable, __file__, str(fails_every))
+    until("the bucket answers", state)
     os.environ.update(
         AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION=REGION, AWS_ENDPOINT_URL=ENDPOINT
     )
-    os.environ.pop("AWS_CA_BUNDLE", None)
     return f"s3://{BUCKET}"
 
 
 if __name__ == "__main__":
-    StandIn(PORT, acme.BRIDGE)
+    StandIn(PORT, acme.BRIDGE, int(sys.argv[1]), Inspected)
     signal.pause()

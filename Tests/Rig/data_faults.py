@@ -8,7 +8,7 @@ import time
 import acme
 import bucket
 import disasters
-from application import LEDGER, SINGLETON, await_runs, machines, surviving
+from application import LEDGER, SINGLETON, await_progress, await_runs, machines, surviving
 from application_faults import assert_data_is_only_on
 from compose_site import DEPLOYED, DOMAIN, FILE, compose, services, serving
 from nodes import node, rig, until
@@ -49,6 +49,8 @@ def cut_off_database():
     """Its machine must stop it before the standby takes over, and afterwards keep its data without using it."""
     old, copied = home(VOLUME), time.monotonic()
     new = next_standby(VOLUME, after=time.time() + 1)["machine"]
+    image = sh(old, f"podman ps --filter volume={VOLUME} --format '{{{{.ImageID}}}}'")
+    until(f"'{new}' has the image", lambda: node(new, "podman", "image", "exists", image, check=False).returncode == 0)
 
     def has_taken_over():
         has_started = is_running(new)
@@ -75,20 +77,29 @@ def cut_off_database():
     assert "writes-lost" not in problem_kinds()
 
 
-def lose_all_members():
-    """Every copy of the database is on a member, so it can only return from the bucket."""
+def lose_all_members(backups=1):
+    """Every copy of the database is on a member, so it can only return from the bucket, which fails now and then."""
     assert {row["machine"] for row in rows(VOLUME)} <= set(disasters.MEMBERS), states(VOLUME)
     martlet("backup", "target", "set", bucket.start())
     martlet("store", "put", "colour", "red")
-    served, copied = certificate(), time.monotonic()
+    served = certificate()
+    for _ in range(backups - 1):
+        martlet("volume", "backup")
+        await_progress()
+    copied = time.monotonic()
     martlet("volume", "backup")
     with surviving("the loss of all members", DEPLOYED):
         disasters.replace(disasters.MEMBERS)
         stopped = time.monotonic()
         disasters.await_blank(disasters.MEMBERS)
+        until("the empty cluster is a warning", lambda: "cluster-empty" in (problem_kinds() or ()))
         assert disasters.recover("--backup", "latest")["members"] == disasters.MEMBERS
         disasters.await_whole(sorted(machines()))
         write_off(copied, stopped)
     assert certificate() == served != "" and martlet("store", "get", "colour").stdout == "red\n"
     prune_diverged()
+    for name in disasters.MEMBERS:
+        log = sh(name, "journalctl -o cat -u martlet-scheduler")
+        assert "cannot pull" not in log, f"a unit on '{name}' did not wait for its image: {log}"
+    assert bucket.state()["faults"] >= backups
     until("the cluster has no problem", lambda: problem_kinds() == set())

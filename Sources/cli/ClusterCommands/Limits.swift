@@ -16,8 +16,6 @@ enum Limits {
     static let rotationDelay = Instant.Span.seconds(5)
     /// How long it keeps trying while the store does not respond.
     static let rotationOutage = Instant.Span.seconds(60)
-    /// Between two looks of `health --watch` and `--wait`.
-    static let healthInterval = Instant.Span.seconds(1)
     /// How long `webhook set` waits for the first request, which may itself take 10 seconds.
     static let webhookWait = Instant.Span.seconds(20)
 }

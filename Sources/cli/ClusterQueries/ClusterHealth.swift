@@ -21,7 +21,11 @@ package struct ClusterHealth {
     package var store: StoreReport { view.store ?? StoreReport([]) }
 
     /// Asks the members and reads the records at the same time. A nil `namespace` stands for all.
-    package init(_ session: CommandContext, in namespace: String?) throws(CommandError) {
+    /// `unrestored` is asked if the cluster has no units.
+    package init(
+        _ session: CommandContext, in namespace: String?,
+        unrestored: () -> UnrestoredBackups? = { nil }
+    ) throws(CommandError) {
         let client = try session.client()
         var outcome: Result<ClusterReader.Snapshot, ClientFailure>?
         ClusterReader([], optional: RecordKind.allCases, in: namespace)
@@ -33,6 +37,9 @@ package struct ClusterHealth {
         if let outcome, store.leading != nil { take(outcome) }
         view.store = store
         view.clientCertificates = MachineHealth(certificatesOf: try session.keyring()?.context)
+        if store.leading != nil, gap == nil, view.desiredStates.isEmpty {
+            view.unrestoredBackups = unrestored()
+        }
         (problems, transitions) = view.assessment(at: Loop.wallClock)
     }
 

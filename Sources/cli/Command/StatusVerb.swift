@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupCommands
 internal import Base
 internal import Client
 internal import ClusterModel
@@ -43,7 +44,8 @@ package struct StatusVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         if wait { try waitForStore(session) }
-        let health = try ClusterHealth(session, in: nil)
+        let health = try ClusterHealth(
+            session, in: nil, unrestored: EmptyClusterCheck(session).result)
         session.print(
             health.store.json.adding(
                 counts(health.view) + health.view.statusJSON

@@ -24,4 +24,13 @@ package enum BackupChoice: Equatable, Sendable {
         default: self = .ambiguous(newest)
         }
     }
+
+    /// The newest backup with data that an empty cluster of `series` may have replaced. A cluster that
+    /// has had data itself was emptied on purpose.
+    package static func unrestored(among backups: [BackupName], keyIDs: [String], series: String?)
+        -> BackupName?
+    {
+        let filled = backups.filter { keyIDs.contains($0.keyID) && !$0.isEmpty }
+        return filled.contains { $0.series == series } ? nil : filled.max()
+    }
 }

@@ -10,6 +10,7 @@
 /// Invariants:
 /// - A cluster counts and deletes only backups of its own series, and never its newest one.
 /// - Retention counts backups and the days that have one, so a pause deletes nothing.
+/// - Frequent changes do not shorten the time that the store's backups reach back.
 /// - A series of empty backups is never chosen for a recovery.
 ///
 /// Imports: `Base`. Never: files, clocks, the store.
@@ -20,6 +21,8 @@ package struct BackupSchedule: Equatable, Sendable {
     /// Whether the cluster has no keys, units or secrets.
     package let isEmpty: Bool
     package let now: UInt64
+    /// The revision of the last deployment or handover of a volume, which a restore should not undo.
+    package var lastChange: Int64 = 0
 
     package init(series: String, keyID: String, isEmpty: Bool, now: UInt64) {
         (self.series, self.keyID, self.isEmpty, self.now) = (series, keyID, isEmpty, now)
@@ -37,7 +40,7 @@ package struct BackupSchedule: Equatable, Sendable {
     }
 
     /// Whether a member sends `backup` to a target that holds these. Of all members, the first to
-    /// take a backup after the interval does.
+    /// take a backup after the interval or a change does.
     package func sends(_ backup: BackupName, to target: [BackupName]) -> Bool {
         guard let newest = own(target).first else { return true }
         return newest < backup && isOutdated(newest, at: backup.time)
@@ -45,7 +48,7 @@ package struct BackupSchedule: Equatable, Sendable {
 
     private func isOutdated(_ backup: BackupName, at time: UInt64) -> Bool {
         backup.time + Limits.interval - Limits.slack <= time || backup.keyID != keyID
-            || backup.isEmpty && !isEmpty
+            || backup.isEmpty && !isEmpty || backup.revision < lastChange
     }
 
     /// The backups that `retention` deletes.
@@ -57,6 +60,14 @@ package struct BackupSchedule: Equatable, Sendable {
             return place >= max(1, retention.newest)
                 && !(isLastOfDay && days.count <= retention.days)
         }.map(\.element)
+    }
+
+    /// The same for the store, which also keeps the last backup of each of `newest` hours that have one.
+    package func expiredOfStore(_ backups: [BackupName], _ retention: Retention) -> [BackupName] {
+        var hours = Set<UInt64>()
+        let hourly = own(backups).filter { hours.insert($0.time / Limits.interval).inserted }
+            .prefix(max(1, retention.newest))
+        return expired(backups, retention).filter { !hourly.contains($0) }
     }
 }
 

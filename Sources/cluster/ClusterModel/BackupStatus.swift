@@ -1,4 +1,6 @@
 internal import Base
+internal import Volumes
+internal import Wire
 
 /// What a member's last scheduled run found; see proto/health.proto. Times are seconds since 1970.
 package struct BackupStatus: Equatable, Sendable {
@@ -19,7 +21,9 @@ package struct BackupStatus: Equatable, Sendable {
     /// Why an earlier backup failed its verification.
     package var damage = ""
     package var sendFailure = ""
-    /// The mod revision of the target that `sendFailure` is about; 0 without a target.
+    /// Why old backups could not be deleted in the target.
+    package var deleteFailure = ""
+    /// The mod revision of the target that these two are about; 0 without a target.
     package var targetRevision: Int64 = 0
 
     package init() {}
@@ -34,6 +38,7 @@ package struct BackupStatus: Equatable, Sendable {
         }
         (failure, damage) = (json["failure"]?.text ?? "", json["damage"]?.text ?? "")
         sendFailure = json["send_failure"]?.text ?? ""
+        deleteFailure = json["delete_failure"]?.text ?? ""
         targetRevision = json["target_revision"]?.integer ?? 0
     }
 
@@ -44,7 +49,23 @@ package struct BackupStatus: Equatable, Sendable {
                 files.map { JSON(["name": .string($0.name), "size": .count($0.size)]) }),
             "failure": .string(failure), "damage": .string(damage),
             "send_failure": .string(sendFailure), "target_revision": .integer(targetRevision),
+            "delete_failure": .string(deleteFailure),
         ])
         return Array(json.line.utf8)
+    }
+}
+
+/// What a client has found in the backup target of its directory, beside an empty cluster.
+package enum UnrestoredBackups: Equatable, Sendable {
+    /// The newest backup of an earlier cluster with data is from `time`, in seconds since 1970.
+    case found(directory: String, target: String, time: UInt64)
+    case unreadable(directory: String, reason: String)
+}
+
+extension ClusterView {
+    /// The last revision that changed which machine has a volume. Standby copies do not count.
+    package var lastHandover: Int64 {
+        let keys = (volumes ?? []).map(\.key) + [SystemKeys.volumeRevision]
+        return keys.compactMap { volumeRevisions[$0] }.max() ?? 0
     }
 }

@@ -63,6 +63,8 @@ package struct ClusterView: Equatable, Sendable {
     package var store: StoreReport?
     /// The certificate and the CA of the client that has read this view, if that is not a daemon.
     package var clientCertificates: MachineHealth?
+    /// Only a client with the directory of `martlet cluster init` knows this.
+    package var unrestoredBackups: UnrestoredBackups?
 
     package init() {}
 

@@ -23,6 +23,10 @@ extension ClusterView {
             ("backup", .backupFailed, "cannot take a backup", status.failure),
             ("backup-damage", .backupDamaged, "had a damaged backup", status.damage),
             ("backup-target", .backupNotSent, "cannot send its backup", status.sendFailure),
+            (
+                "backup-retention", .backupNotDeleted, "leaves old backups in the target",
+                status.deleteFailure
+            ),
         ]
         return failures.filter { !$0.reason.isEmpty }.map {
             Finding(

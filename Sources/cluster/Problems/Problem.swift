@@ -15,6 +15,7 @@ package struct Problem: Equatable, Sendable {
         case storeUnavailable = "store-unavailable"
         case storeInconsistent = "store-inconsistent"
         case storeAlarm = "store-alarm"
+        case clusterEmpty = "cluster-empty"
         case machineOffline = "machine-offline"
         case machineUnstable = "machine-unstable"
         case memberUnreachable = "member-unreachable"
@@ -69,6 +70,7 @@ package struct Problem: Equatable, Sendable {
         case backupFailed = "backup-failed"
         case backupDamaged = "backup-damaged"
         case backupNotSent = "backup-not-sent"
+        case backupNotDeleted = "backup-not-deleted"
         case backupOverdue = "backup-overdue"
         case webhookFailing = "webhook-failing"
 

@@ -15,7 +15,7 @@ struct BackupRun {
     private let session: CommandContext
     private let statusKey: [UInt8]
     private let local: LocalBackups
-    private let schedule: BackupSchedule
+    private var schedule: BackupSchedule
     private let previous: BackupStatus?
     private var status: BackupStatus
     private var damaged: [BackupName] = []
@@ -40,12 +40,15 @@ struct BackupRun {
             throw error
         }
         schedule = try BackupSchedule(reading: session, keyID: caKey?.id ?? BackupName.noKey)
+        schedule.lastChange = try BackupSchedule.lastChange(session)
         previous = BackupStatus(stored: try session.readKey(statusKey, "read the last run")?.value)
         status = previous ?? BackupStatus()
     }
 
     /// What went wrong in this run.
-    var failures: [String] { [status.failure, status.sendFailure].filter { !$0.isEmpty } }
+    var failures: [String] {
+        [status.failure, status.sendFailure, status.deleteFailure].filter { !$0.isEmpty }
+    }
     /// Why a backup has failed its verification in this run.
     var damage: String? { damaged.isEmpty ? nil : status.damage }
 
@@ -55,6 +58,7 @@ struct BackupRun {
         let setting = try? session.readKey(SystemKeys.backupTarget, "read the backup target")
         let isUnsent =
             status.targetRevision != setting?.modRevision ?? 0 || status.sendFailure != ""
+            || status.deleteFailure != ""
         let isDue = isForced || schedule.isDue(local.names)
         if isDue || isUnsent { verify(within: isDue ? Limits.verifiedBytes : 0) }
         status.failure = Self.failure { () throws(CommandError) in
@@ -93,6 +97,7 @@ struct BackupRun {
 
     private mutating func send(isForced: Bool) throws(CommandError) {
         guard let target = try BackupTarget.read(session), let backup = taken ?? newest else {
+            status.deleteFailure = ""
             return
         }
         guard backup.keyID != BackupName.noKey else {
@@ -105,9 +110,12 @@ struct BackupRun {
             names.append(backup)
             sentTo = address
         }
-        for name in schedule.expired(names, target.retention) {
-            try storage("delete '\(name)' in '\(address)'") { () throws(StorageFailure) in
-                try store.delete(name.description)
+        let expired = schedule.expiredOfStore(names, target.retention)
+        status.deleteFailure = Self.failure { () throws(CommandError) in
+            for name in expired {
+                try storage("delete '\(name)' in '\(address)'") { () throws(StorageFailure) in
+                    try store.delete(name.description)
+                }
             }
         }
     }

@@ -47,18 +47,19 @@ struct BackupTarget: Equatable {
 extension StorageLocation {
     /// With the settings in the command's environment.
     init(_ address: String, _ session: CommandContext) throws(CommandError) {
-        var pem: String?
-        if address.hasPrefix(BucketLocation.scheme), let path = session.variable("AWS_CA_BUNDLE") {
-            do throws(CommandError) {
-                pem = String(
-                    decoding: try Certificate.read(path: path).flatMap(\.pem), as: UTF8.self)
-            } catch {
-                throw .failed(
-                    "AWS_CA_BUNDLE: \(error.message). Name a file with the server's CA, or unset it "
-                        + "to trust the system's")
-            }
+        try self.init(address, trusting: nil, variable: session.variable)
+        guard case .bucket(var bucket) = self, bucket.usesTLS,
+            let path = session.variable("AWS_CA_BUNDLE")
+        else { return }
+        do throws(CommandError) {
+            bucket.authorityPEM = String(
+                decoding: try Certificate.read(path: path).flatMap(\.pem), as: UTF8.self)
+        } catch {
+            throw .failed(
+                "AWS_CA_BUNDLE: \(error.message). Name a file with the server's CA, or unset it "
+                    + "to trust the system's")
         }
-        try self.init(address, trusting: pem, variable: session.variable)
+        self = .bucket(bucket)
     }
 
     init(_ address: String, trusting pem: String?, variable: (String) -> String?)

@@ -45,7 +45,8 @@ package struct BackupListVerb: Verb {
         let rows = inventory.backups.map { Row($0, series: inventory.series) }
         var table = Table(["NAME", "AGE", "SIZE", "KEPT BY", "NOTE"], right: [2])
         for row in rows { table.add(row.cells) }
-        session.print(.array(rows.map(\.json)), or: rows.isEmpty ? "no backups found" : table.text)
+        let none = inventory.failure == nil ? "no backups found" : "the members keep no backups"
+        session.print(.array(rows.map(\.json)), or: rows.isEmpty ? none : table.text)
         if let failure = inventory.failure { throw failure }
     }
 

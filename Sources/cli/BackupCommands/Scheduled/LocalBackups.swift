@@ -69,7 +69,7 @@ final class LocalBackups {
 
     /// Deletes what retention or the lack of space asks for.
     func prune(_ schedule: BackupSchedule) throws(CommandError) {
-        for name in schedule.expired(names, .member) { try remove(name) }
+        for name in schedule.expiredOfStore(names, .member) { try remove(name) }
         let own = schedule.own(names)
         for name in own.dropFirst(try space().keeping(own.map(size))) { try remove(name) }
     }

@@ -1,6 +1,8 @@
 internal import Backups
 internal import Base
 internal import Client
+internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
@@ -23,6 +25,22 @@ extension BackupSchedule {
         return pair.map { String(decoding: $0.value, as: UTF8.self) }
     }
 
+    /// The last revision that changed a unit, a project or the machine of a volume.
+    static func lastChange(_ session: CommandContext) throws(CommandError) -> Int64 {
+        var revision = try session.read(ClusterReader([.volumes], in: nil), "read the volumes").view
+            .lastHandover
+        for prefix in [SystemKeys.units, SystemKeys.projects] {
+            let request = RangeRequest(
+                key: prefix, rangeEnd: SystemKeys.end(of: prefix), limit: 1, keysOnly: true,
+                sortOrder: .descending, sortTarget: .byMod)
+            let answer: RangeResponse = try session.call("read the store") {
+                $0.range(request, session.retryPolicy, then: $1)
+            }
+            revision = max(revision, answer.kvs.first?.modRevision ?? 0)
+        }
+        return revision
+    }
+
     /// Of several members that draw at once, the first one wins.
     private static func drawSeries(_ session: CommandContext) throws(CommandError) -> String {
         let drawn = Hex.text(Secret.random(count: BackupName.seriesDigits / 2))
@@ -36,7 +54,7 @@ extension BackupSchedule {
         return try series(session) ?? drawn
     }
 
-    private static func isEmpty(_ session: CommandContext) throws(CommandError) -> Bool {
+    static func isEmpty(_ session: CommandContext) throws(CommandError) -> Bool {
         for (start, end) in SystemKeys.userData {
             let request = RangeRequest(key: start, rangeEnd: end, limit: 1, keysOnly: true)
             let answer: RangeResponse = try session.call("read the store") {

@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupCommands
 internal import Base
 internal import ClusterModel
 internal import ClusterQueries
@@ -33,16 +34,25 @@ package struct HealthVerb: Verb {
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
+    /// Between two looks of `health --watch` and `--wait`.
+    private static let interval = Instant.Span.seconds(1)
+
     package func validate() throws {
         guard !watch || !wait else { throw ValidationError("use either --watch or --wait") }
     }
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard !watch else { return try follow(session) }
-        let health = try wait ? waited(session) : ClusterHealth(session, in: session.namespace)
+        let health = try wait ? waited(session) : read(session, EmptyClusterCheck(session))
         try show(health, session)
         if health.problems.hasError { throw CommandError(.silent, "") }
         if wait, let obstacle = obstacle(health) { throw .failed("timed out: \(obstacle)") }
+    }
+
+    private func read(_ session: CommandContext, _ check: EmptyClusterCheck) throws(CommandError)
+        -> ClusterHealth
+    {
+        try ClusterHealth(session, in: session.namespace, unrestored: check.result)
     }
 
     private func obstacle(_ health: ClusterHealth) -> String? {
@@ -53,24 +63,26 @@ package struct HealthVerb: Verb {
 
     private func waited(_ session: CommandContext) throws(CommandError) -> ClusterHealth {
         let deadline = session.loop.now + (globalOptions.timeout?.span ?? CommandBase.Limits.wait)
+        let check = EmptyClusterCheck(session)
         var shown: String?
         while true {
-            let health = try ClusterHealth(session, in: session.namespace)
+            let health = try read(session, check)
             guard let obstacle = obstacle(health), session.loop.now < deadline else {
                 return health
             }
             if obstacle != shown { session.note("waiting: \(obstacle)") }
             shown = obstacle
-            _ = session.loop.run(for: Limits.healthInterval) { false }
+            _ = session.loop.run(for: Self.interval) { false }
         }
     }
 
     private func follow(_ session: CommandContext) throws(CommandError) {
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
+        let check = EmptyClusterCheck(session)
         var shown: [String]?
         while !interrupt.came, session.terminal.writeError == nil {
-            let health = try ClusterHealth(session, in: session.namespace)
+            let health = try read(session, check)
             let state =
                 health.problems.map { "\($0.id) \($0.kind) \($0.severity)" } + [health.gap ?? ""]
             if state != shown {
@@ -81,7 +93,7 @@ package struct HealthVerb: Verb {
                 session.terminal.flush()
             }
             shown = state
-            _ = session.loop.run(for: Limits.healthInterval) { interrupt.came }
+            _ = session.loop.run(for: Self.interval) { interrupt.came }
         }
     }
 
