@@ -52,7 +52,8 @@ func optimisation(of name: String) -> [SwiftSetting] {
 func size(at path: String) -> [SwiftSetting] {
     guard
         [
-            "cli/", "provision/", "compat/", "cluster/Volume", "scheduler/Compose",
+            "cli/", "provision/", "compat/", "cluster/Volume", "cluster/Backup",
+            "scheduler/Compose",
             "scheduler/Kubernetes",
         ].contains(where: path.hasPrefix)
     else { return [] }
@@ -260,6 +261,15 @@ let package = Package(
                 "Records", "RolloutEngine", "Client", "ClusterModel", "ClusterOperations", "Daemon",
                 "EventLoop", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire", "Base",
             ]),
+        library(
+            "cluster/BackupOperations",
+            [
+                "Backups", "ObjectStorage", "VolumeControl", "Volumes", "ImageCatalog",
+                "ImageFormat",
+                "ClusterModel", "ReleaseBundle", "UnitFiles", "Client", "Daemon", "Fetch",
+                "EventLoop",
+                "TLS", "Wire", "Base",
+            ]),
         // store
         library("store/Raft", ["Base"]),
         library("store/MVCC", ["Base"]),
@@ -454,7 +464,7 @@ let package = Package(
         library(
             "cli/BackupCommands",
             [
-                "VolumeControl", "Volumes", "ImageFormat", "ImageCatalog", "ReleaseBundle",
+                "BackupOperations", "VolumeControl", "Volumes",
                 "Records", "UnitFiles",
                 "Plans", "RPC", "Backups", "ObjectStorage", "Passwords", "Daemon", "TLS", "Join",
                 "Tickets",
@@ -585,6 +595,13 @@ let package = Package(
         tests("WALTests", ["WAL", "Base"]),
         tests("ArchiveTests", ["Archive", "Base"]),
         tests("BackupsTests", ["Backups"]),
+        tests(
+            "BackupOperationsTests",
+            [
+                "BackupOperations", "Backups", "ObjectStorage", "Daemon", "EventLoop", "Wire",
+                "Base",
+            ],
+            resources: ["Fixtures"]),
         tests("ObjectStorageTests", ["ObjectStorage", "Backups", "Base"]),
         tests("PasswordsTests", ["Passwords", "Base"]),
         tests("SecretsTests", ["Secrets", "Passwords", "Wire", "Base"]),
@@ -666,7 +683,7 @@ let package = Package(
                 "UnitFiles", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
                 "ServiceCommands", "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire",
                 "Base", "Roff", "Join", "Archive", "Backups", "Disk", "Passwords", "Salvage",
-                "Secrets", "ComposeCommands", argumentParser,
+                "Secrets", "BackupOperations", "ComposeCommands", argumentParser,
             ],
             resources: ["Golden"]),
         tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),

@@ -1,4 +1,5 @@
 import Archive
+import BackupOperations
 import Backups
 import Base
 import Disk

@@ -11,8 +11,10 @@ from pathlib import Path
 import acme
 import released_project as project
 from image_nodes import main, rig, slot, until
+from nodes import rig_folder
 from released_project import DOMAINS, SERVICES, await_service, certificate, volume
 from releases import FOLDER, bundle, cluster, martlet, query, sh
+from volume_copies import open_backup
 
 CLI = Path(os.environ["MARTLET_RELEASED"]) / "martlet"
 MACHINES = ["n1", "n2", "n3", "n4"]
@@ -102,7 +104,13 @@ def test_the_released_image_starts_on_what_this_one_has_written():
 def test_the_release_restores_the_backup_and_deploys_again():
     """The first member has sent the backups of the volumes to its own directory."""
     sh("n1", f"martlet store verify $(ls {TARGET}/store-* | head -n 1)")
-    sh("n1", f"martlet volume restore {volume('db')} latest --yes")
+    listing = f"find {TARGET}/restic-* {TARGET}/snapshot.* -type f | sort"
+    before = sh("n1", listing)
+    sh("n1", f"martlet volume backup; martlet volume restore {volume('web')} latest --yes")
+    assert sh("n1", listing) == before
+    # The release does not read the repository, so the manual has restic hand it the archive.
+    with open_backup(*(rig_folder() / TARGET.replace("/var", "n1/state")).glob("restic-*"), volume("db")) as tar:
+        released("volume", "import", volume("db"), tar.name, "--yes")
     project.compose_up(released)
     await_service("db", "backed up")
     await_service("web", "after the upgrade")

@@ -184,6 +184,22 @@ import UnitFiles
         #expect(message.hasPrefix("compose.yaml:2: ") && message.contains(text), "\(message)")
     }
 
+    @Test(arguments: [
+        ("1d", "24h"), ("1w", "168h"), ("daily", "24h"), ("off", "no"),
+        ("keep_days=30", "keep-days=30"),
+        ("{interval: 2d, keep: 5}", "interval=48h keep=5"), ("interval=6h", "interval=6h"),
+    ])
+    func aBackupScheduleIsWrittenAsEveryReleaseReadsIt(_ written: String, _ stored: String) throws {
+        try Converted(web: "volumes: ['a:/a']", "volumes: {a: {x-martlet: {backup: \(written)}}}")
+            .expect("Backup=\(stored)")
+    }
+
+    @Test func anUnknownBackupParameterGetsAValidExample() {
+        #expect(
+            refusal { try Converted(web: "x-martlet: {backup: {every: 6h}}") }.contains(
+                "'interval=6h'"))
+    }
+
     @Test func aVolumesOptionsApplyToItsServices() throws {
         let (keys, volume) = (
             "volumes: ['a:/a'], x-martlet: {backup_command: date +%n}", "volumes: {a: {x-martlet: "

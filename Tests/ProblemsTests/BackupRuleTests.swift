@@ -2,6 +2,7 @@ import Base
 import ClusterModel
 import Problems
 import Testing
+import Volumes
 import Wire
 
 @Suite struct BackupRuleTests {
@@ -55,6 +56,18 @@ import Wire
         #expect(cluster.summary == ["warning backup-overdue backup"])
         record(on: "m1", hoursAgo: 0)
         #expect(cluster.summary.isEmpty)
+    }
+
+    @Test mutating func aFailedCheckOrDeletionIsNotAFailedBackup() {
+        let status = VolumeBackup(
+            data: VolumeSet(),
+            upkeep: BackupUpkeep(checkFailure: "a bad pack", pruneFailure: "denied"))
+        cluster.view.apply(status.key, status.encoded)
+        #expect(
+            cluster.summary == [
+                "warning backup-damaged volume-backup-check",
+                "warning backup-not-deleted volume-backup-retention",
+            ])
     }
 
     @Test mutating func aNewClusterHasTimeForItsFirstBackup() {

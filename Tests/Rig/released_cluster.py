@@ -14,6 +14,7 @@ from nodes import rig_folder
 from released_disks import FIXTURES, replaced_state, unpack
 from released_project import await_file, await_health, await_service, copies, volume
 from releases import FOLDER, martlet, query, sh, small_bundle
+from volume_copies import follow_manual
 from volume_copies import kept_copies
 
 FIXTURE = FIXTURES / "3a990213" / "cluster.tar.xz"
@@ -110,6 +111,14 @@ def test_the_standby_copy_is_promoted():
 def test_a_backup_of_a_volume_is_restored():
     node("n1", "martlet", "volume", "restore", volume("web"), "latest", "--yes")
     await_file("web", "/data/note", "web backed up")
+
+
+def test_a_backup_of_a_volume_opens_without_martlet():
+    name = json.loads(sh("n1", f"martlet volume restore {volume('web')} --json"))[0]["name"]
+    for part in (rig_folder() / TARGET.replace("/var", "n1/state")).glob(f"part.{name}.*"):
+        shutil.copy(part, FOLDER)
+    with follow_manual("openssl cms", f"INDEX={name}") as tar:
+        assert tar.extractfile("./note").read().strip() == b"web backed up"
 
 
 def test_an_archive_of_a_volume_is_imported():

@@ -1,11 +1,14 @@
 """What the tests of moves, standby copies and backups ask about volumes."""
 
-import subprocess
+import re
+import tarfile
+from pathlib import Path
 
-from nodes import until
+from nodes import rig, until
 from releases import FOLDER, martlet, query, sh
 
 VOLUMES = "/var/lib/containers/storage/volumes"
+MANUAL = Path(__file__).resolve().parents[2] / "docs/volume-backups.md"
 
 
 def rows(name, state=None):
@@ -42,11 +45,14 @@ def kept_copies(machine, name):
     return sh(machine, f"ls -d {VOLUMES}/.martlet-copies/{name}/copy-*/data 2>/dev/null || true").split()
 
 
-def open_backup(folder, name):
-    """The tar archive of a backup, by the commands of docs/volume-backups.md."""
-    script = """
-        key=$({ echo "Martlet backup key 1"; cat "$1"/pki/ca.key; } | sha256sum | cut -c -64)
-        for part in part."$2".0.*; do openssl cms -decrypt -inform DER -secretkey "$key" -in "$part"; done | zstd -d
-    """
-    words = ["bash", "-eo", "pipefail", "-c", script, "bash", FOLDER / "cluster", name]
-    return subprocess.run(words, cwd=folder, check=True, stdout=subprocess.PIPE).stdout
+def follow_manual(word, *variables):
+    """Runs the manual's commands that have this word beside the cluster's directory, and opens their archive."""
+    (script,) = [block for block in re.findall(r"```sh\n(.*?)```", MANUAL.read_text(), re.DOTALL) if word in block]
+    rig("outside", "env", f"--chdir={FOLDER}", *variables, "bash", "-eo", "pipefail", "-c", script)
+    return tarfile.open(FOLDER / "volume.tar")
+
+
+def open_backup(repository, name):
+    """The archive of a volume's newest backup, from plain restic."""
+    cache = f"RESTIC_CACHE_DIR={FOLDER}/restic-cache"
+    return follow_manual("restic dump", f"RESTIC_REPOSITORY={repository}", f"VOLUME={name}", cache)

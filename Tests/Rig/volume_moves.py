@@ -5,11 +5,9 @@ n1 is the member, and n2 and n3 are workers. The tests run in order.
 
 import base64
 import contextlib
-import io
 import json
 import os
 import re
-import tarfile
 import time
 
 from container_images import PROBE, push, save, start_plain
@@ -213,11 +211,19 @@ def test_a_backup_opens_without_martlet_and_is_restored():
 
     until("the schedule has backed up both units", run_schedule, pause=3)
     (backup,) = json.loads(sh("n1", "martlet volume restore notes --json"))
-    with tarfile.open(fileobj=io.BytesIO(open_backup(on_host("n1", "/var/backups-of-tests"), backup["name"]))) as tar:
+    assert backup["volumes"] == ["notes", "notes-index"]
+    until("the check has ended", lambda: not sh("n1", "pgrep -f '^/usr/bin/martlet backup run' || :"))
+    with open_backup(*on_host("n1", "/var/backups-of-tests").glob("restic-*"), "notes") as tar:
         assert tar.extractfile("./dump").read() == b"dumped\n"
+    later = on_host("n3", f"{VOLUMES}/notes-index/_data/later")
+    later.touch()
     sh("n3", f"rm -r {DATA}/files")
-    sh("n1", "martlet volume restore notes latest --yes; martlet volume prune notes --yes")
-    assert listing("n3") == FILES
+    # Without restic in its path, the command has a member read the backup.
+    sh("n1", "PATH=/none /usr/bin/martlet volume restore notes latest --yes; martlet volume prune notes --yes")
+    assert listing("n3") == FILES and later.exists()
+    sh("n1", "martlet volume restore notes latest --all --yes; martlet volume prune notes --yes")
+    assert listing("n3") == FILES and not later.exists()
+    assert not [kind for kind in problems() if kind.startswith("backup")]
 
 
 @needs(test_a_move_keeps_everything_and_deletes_the_old_copy)

@@ -43,6 +43,18 @@ import Testing
                 == "2 0")
     }
 
+    @Test func copiesOfTheSameFilesGiveTheSameArchive() throws {
+        // Only root can fix the process ID that tar writes for a sparse file.
+        let hole = geteuid() == 0 ? "truncate -s 9M hole" : ":"
+        let volume = try TestVolume("for n in $(seq 30); do echo $n >$n; done; \(hole)")
+        try volume.sh(
+            "mkdir other; cp -a $(ls -r db/*) other; chmod --reference db other; touch -r db other")
+        var archives: [[UInt8]] = [[], []]
+        try ArchiveWriter.pack(volume.root + "/db") { archives[0] += $0 }
+        try ArchiveWriter.pack(volume.root + "/other") { archives[1] += $0 }
+        #expect(archives[0] == archives[1])
+    }
+
     @Test(arguments: [
         ("tar cf a.tar -C db f", false, "none"),
         ("tar czf a.tar -C db f", false, "decompress it first"),

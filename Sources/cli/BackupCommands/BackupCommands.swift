@@ -5,5 +5,6 @@
 /// Only these commands need the store's own code, so no others wait for it to compile.
 ///
 /// Imports: `CommandBase`, `ClusterQueries`, `Client`, `Archive`, `Disk`, `Salvage`, `Secrets`,
-/// `Backups`, `ObjectStorage`, `TLS`, `Join`, `Plans`, and `RPC` for the members' join ports.
+/// `Backups`, `BackupOperations`, `ObjectStorage`, `TLS`, `Join`, `Plans`, and `RPC` for the
+/// members' join ports.
 /// Never: `Raft`, another target of commands.

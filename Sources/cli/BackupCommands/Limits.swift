@@ -15,10 +15,6 @@ enum Limits {
     static let keysTimeout = Instant.Span.seconds(1)
     /// The CAs that a backup's secrets keys are sealed for.
     static let recipients = 8
-    /// The bytes of its earlier backups that a member reads again when it takes one.
-    static let verifiedBytes = 1 << 30
-    /// The files that a member lists in its record.
-    static let listedFiles = 100
     /// The most backups, and days, that a target keeps.
     static let kept = 10_000
     /// What martlet-backup.service cannot write to, and so cannot be a target.

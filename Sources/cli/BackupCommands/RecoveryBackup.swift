@@ -1,4 +1,5 @@
 internal import Archive
+internal import BackupOperations
 internal import Backups
 internal import CommandBase
 internal import Join

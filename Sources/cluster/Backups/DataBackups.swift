@@ -19,3 +19,16 @@ extension BackupSchedule {
         own(backups).last.map { $0.time > marker.time + Limits.clockSkew } ?? false
     }
 }
+
+extension BackupName {
+    /// Of a volume's backup in the restic repository. Release 3a990213 neither lists nor deletes these.
+    package static let snapshotPrefix = "snapshot."
+    /// Of a volume's backup by that release, which is a sequence of parts.
+    package static let partsPrefix = "volume."
+    package static let volumePrefixes = [snapshotPrefix, partsPrefix]
+
+    package var isInRepository: Bool { subject.hasPrefix(BackupName.snapshotPrefix) }
+
+    /// The subject without its prefix.
+    package var label: String { String(subject.drop { $0 != "." }.dropFirst()) }
+}

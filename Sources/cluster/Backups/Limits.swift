@@ -14,4 +14,10 @@ enum Limits {
     static let retry: UInt64 = 1_800
     /// No backup takes longer to upload.
     static let upload: UInt64 = 86_400
+    /// The seconds between two checks of the repository, and after one that has failed.
+    static let check: UInt64 = 86_400
+    static let checkRetry: UInt64 = 3 * 3_600
+    /// A check reads about this much, unless a round would then take more than so many checks.
+    static let checkedBytes = 256 << 20
+    static let checkedParts = 64
 }

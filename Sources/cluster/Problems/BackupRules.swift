@@ -1,5 +1,7 @@
 internal import Base
 internal import ClusterModel
+internal import Volumes
+internal import Wire
 
 /// These are all warnings: the applications work, and no rollout has to wait.
 extension ClusterView {
@@ -12,6 +14,26 @@ extension ClusterView {
             .flatMap(backupFailures)
         let isOverdue = !backups.values.contains { isRecent($0.newest) }
         return failures + (isOverdue ? overdueBackup : [])
+            + volumeTransfers.backups.compactMap(\.upkeep).flatMap(repositoryFailures)
+    }
+
+    private func repositoryFailures(_ upkeep: BackupUpkeep) -> [Finding] {
+        let failures: [(id: String, kind: Problem.Kind, opening: String, reason: String)] = [
+            (
+                "volume-backup-check", .backupDamaged,
+                "has backups of volumes that fail their check", upkeep.checkFailure
+            ),
+            (
+                "volume-backup-retention", .backupNotDeleted,
+                "leaves old backups of volumes in the target", upkeep.pruneFailure
+            ),
+        ]
+        return failures.filter { !$0.reason.isEmpty }.map {
+            Finding(
+                Problem(
+                    $0.id, $0.kind, .warning, .init(.cluster, "cluster"),
+                    "\($0.opening): \($0.reason)", run: "martlet volume backup"))
+        }
     }
 
     private func isInCluster(_ name: String) -> Bool {

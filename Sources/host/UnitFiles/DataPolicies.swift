@@ -13,9 +13,10 @@ package struct StandbyPolicy: Equatable, Sendable {
     package var promote: Instant.Span?
 
     /// Parses "yes", "1m" or "interval=1m pause=2s rate=10M promote=5m". It is nil for "no".
-    init?(_ text: String) throws(UnitFault) {
+    init?(_ written: String) throws(UnitFault) {
+        let text = PolicySpelling.canonical(written)
         guard Quantity.flag(text.lowercased()) != false else { return nil }
-        try Policy.read(text, first: "interval") { name, value throws(UnitFault) in
+        try Policy.read(text, first: "interval", example: "5m") { name, value throws(UnitFault) in
             switch name {
             case "interval": interval = try Policy.interval(value, from: 1) ?? interval
             case "pause": pause = try Policy.pause(value)
@@ -45,10 +46,11 @@ package struct BackupPolicy: Equatable, Sendable {
     package init() {}
 
     /// Parses "no", "6h" or "interval=6h keep=4 keep-days=30 pause=10s".
-    init(_ text: String) throws(UnitFault) {
+    init(_ written: String) throws(UnitFault) {
+        let text = PolicySpelling.canonical(written)
         isEnabled = Quantity.flag(text.lowercased()) != false
         guard isEnabled else { return }
-        try Policy.read(text, first: "interval") { name, value throws(UnitFault) in
+        try Policy.read(text, first: "interval", example: "6h") { name, value throws(UnitFault) in
             switch name {
             case "interval": interval = try Policy.interval(value, from: 300) ?? interval
             case "pause": pause = try Policy.pause(value)

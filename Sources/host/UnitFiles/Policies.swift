@@ -111,7 +111,7 @@ extension Instant.Span {
 /// Words of the form `name=value`, the first of which may be a bare value.
 enum Policy {
     static func read(
-        _ text: String, first: String,
+        _ text: String, first: String, example: String = "2",
         _ take: (String, String) throws(UnitFault) -> Bool
     ) throws(UnitFault) {
         let words = text.split(separator: " ").map(String.init)
@@ -124,7 +124,7 @@ enum Policy {
             guard halves.count == 2 || isBare, try take(name, halves.last!) else {
                 throw UnitFault(
                     "invalid parameter '\(word)': expected a known NAME=VALUE, such as "
-                        + "'\(first)=2'; see martlet-scheduler(8)")
+                        + "'\(first)=\(example)'; see martlet-scheduler(8)")
             }
         }
     }

@@ -80,7 +80,7 @@ package struct SchedulingOption: Sendable {
                 """,
             values: """
                 yes, no, or any of interval=DURATION, pause=DURATION, keep=N and keep-days=N; a \
-                leading bare duration means interval
+                leading bare duration means interval, which may also be like 2d, 1w or daily
                 """,
             defaultValue: "interval=24h pause=5s keep=3 keep-days=7, if there is a target",
             example: "6h keep-days=30"),

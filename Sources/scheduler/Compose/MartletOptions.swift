@@ -24,6 +24,7 @@ struct MartletOptions {
     private(set) var options: [Option] = []
 
     private static let sections = ["Unit", "Container", "Service", "X-Service", "X-Martlet"]
+    private static let dataPolicies = ["Backup", "Standby"]
     /// Options that the Compose file has another way to set.
     private static let reserved = [
         "X-Martlet.Count": "set 'replicas' in 'deploy'",
@@ -94,7 +95,7 @@ struct MartletOptions {
             throw node.error("invalid option '\(key)' in 'x-martlet'")
         }
         for item in node.list ?? [node] {
-            var value = try item.text().trimmed
+            var value = try MartletOptions.text(of: item, key).trimmed
             guard !value.unicodeScalars.contains(where: { $0 < " " }),
                 value.unicodeScalars.last != "\\"
             else {
@@ -107,11 +108,18 @@ struct MartletOptions {
         }
     }
 
+    /// The parameters of a policy may be a map.
+    private static func text(of node: Node, _ key: String) throws -> String {
+        guard dataPolicies.contains(key), node.mapping != nil else { return try node.text() }
+        return try node.entries().map { "\($0.key)=\(try $0.value.text())" }.joined(separator: " ")
+    }
+
     private static func translated(_ key: String, _ value: String, _ node: Node) throws -> String {
         if key == "Update", value.contains("revert") {
             throw node.error(
                 "'revert' cannot be set in 'x-martlet': a failed update reverts the whole project")
         }
+        if dataPolicies.contains(key) { return PolicySpelling.canonical(value) }
         if key == "Schedule" { return CronSchedule(cron: value)?.calendar ?? value }
         if key == "BackupCommand" { return value.replacing("%", with: "%%") }
         return ["true": "yes", "false": "no"][value] ?? value

@@ -45,9 +45,23 @@ struct ArchiveWriter {
         }
     }
 
+    /// tar puts its process ID into the header of each sparse file. In a new namespace that is always 1.
+    private static var fixedProcessID: [String] {
+        let words = ["unshare", "--pid", "--kill-child"]
+        return (try? Tool.run(words + ["true"])) == nil ? [] : words
+    }
+
+    /// Equal files give equal bytes, so that restic stores only what has changed. The access and change
+    /// times would be those of the copy.
     static func pack(_ directory: String, _ send: ([UInt8]) throws -> Void) throws {
-        let options = ["--create", "--format=posix", "--sparse", "--directory=\(directory)", "."]
-        let (tar, hash) = (try Tool(["tar"] + TarFormat.options + options), SHA256())
+        let options = [
+            "--create", "--format=posix", "--sparse", "--sort=name",
+            "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime",
+            "--directory=\(directory)", ".",
+        ]
+        let (tar, hash) = (
+            try Tool(fixedProcessID + ["tar"] + TarFormat.options + options), SHA256()
+        )
         while let bytes = try tar.output?.read(upTo: Frames.part), !bytes.isEmpty {
             hash.update(bytes)
             try send(bytes)

@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import CommandBase
 internal import Disk
 internal import Salvage

@@ -1,30 +1,18 @@
-internal import Backups
+internal import BackupOperations
 internal import Base
 internal import CommandBase
 internal import Daemon
 internal import Disk
 internal import TLS
 
-/// A private key of the cluster's CA, from which the key of scheduled backups follows.
-struct CAKey {
-    let key: PrivateKey
-    /// It is text, so that it can be given to `--decrypt` as a file.
-    let backupSecret: [UInt8]
-
-    init(_ key: PrivateKey) {
-        self.key = key
-        backupSecret = Array(Secret.digest(Array("Martlet backup key 1\n".utf8) + key.pem).utf8)
-    }
-
+/// Reads CA keys from files.
+extension CAKey {
     init(path: String) throws(CommandError) {
         let text = try Descriptor.readAll(path: path)
         do throws(CertificateError) { self.init(try PrivateKey(pem: text.span)) } catch {
             throw .failed("cannot use '\(path)': \(error)")
         }
     }
-
-    /// Names the key in a `BackupName`.
-    var id: String { String(Secret.digest(backupSecret).prefix(BackupName.keyDigits)) }
 
     var backupKey: BackupKey { BackupKey(backupSecret) }
 

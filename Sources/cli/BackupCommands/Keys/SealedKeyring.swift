@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import Base
 internal import ClusterModel
 internal import Passwords

@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import Base
 internal import ClusterModel
 internal import ClusterQueries
@@ -14,8 +15,7 @@ struct DataRecovery {
         guard view.volumes?.isEmpty == false || !view.pushedImages.images.isEmpty,
             let restore = try VolumeRestore(session, directory)
         else { return }
-        let images = try restore.vault.list(ImageBackups.prefix)
-        guard !restore.isEmpty || !images.isEmpty else { return }
+        guard try !job(restore.catalog.isEmpty()) else { return }
         try awaitMachines()
         let names = try restore.restoreLost(isAgreed: isAgreed)
         if !names.isEmpty { session.note("restored \(Formatting.names(names))".printable) }

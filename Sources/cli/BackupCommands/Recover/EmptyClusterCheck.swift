@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import Backups
 package import ClusterModel
 internal import ClusterQueries
@@ -15,7 +16,8 @@ package final class EmptyClusterCheck {
     /// Nil unless the cluster is known to be empty.
     package func result() -> UnrestoredBackups? {
         guard let directory = try? ClusterDirectory.find(nil, session),
-            Descriptor.exists(directory.targetFile), (try? BackupSchedule.isEmpty(session)) == true
+            Descriptor.exists(directory.targetFile),
+            (try? BackupSchedule.isEmpty(JobSession(session))) == true
         else { return nil }
         do throws(CommandError) { return try find(in: directory) } catch {
             // Members report on a target of their own, which the workstation need not reach.
@@ -33,7 +35,7 @@ package final class EmptyClusterCheck {
         }
         let newest = BackupChoice.unrestored(
             among: listing ?? [], keyIDs: directory.keys.map(\.id),
-            series: try BackupSchedule.series(session))
+            series: try job(BackupSchedule.series(JobSession(session))))
         guard let newest else { return nil }
         return .found(directory: directory.path, target: location.description, time: newest.time)
     }

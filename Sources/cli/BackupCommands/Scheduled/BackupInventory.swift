@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import Backups
 internal import ClusterModel
 internal import ClusterOperations
@@ -25,7 +26,7 @@ struct BackupInventory {
         let members = try MachineShell.members(session)
         let statuses = try session.read(ClusterReader([.health], in: nil), "read the backups")
             .view.backups
-        series = try BackupSchedule.series(session)
+        series = try job(BackupSchedule.series(JobSession(session)))
         for member in members {
             let entries = (statuses[member.machine]?.files ?? []).compactMap { file in
                 BackupName(file.name).map { BackupPlace.Entry(name: $0, size: file.size) }

@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupOperations
 internal import Backups
 internal import Base
 internal import Client

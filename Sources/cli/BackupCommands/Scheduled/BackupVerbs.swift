@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupOperations
 internal import Backups
 internal import Base
 internal import ClusterModel
@@ -6,7 +7,10 @@ internal import ClusterQueries
 package import CommandBase
 internal import Daemon
 internal import EventLoop
+internal import Glibc
 internal import ObjectStorage
+internal import Volumes
+internal import Wire
 
 package struct BackupNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
@@ -229,15 +233,24 @@ package struct BackupRunVerb: Verb {
     @Option(help: .private) package var only: String?
     /// Only checks that this directory can be a target; `backup target set` asks each member to.
     @Option(help: .private) package var checkTarget: String?
+    /// Only serves a `ResticDump` as a `RemoteStream`, for a restore on a computer without restic.
+    @Flag(help: .private) package var dump = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         if let checkTarget { return try BackupTargetSetVerb.check(.directory(checkTarget)) }
+        if dump {
+            return try job(
+                RemoteStream.serve { try ResticDump(decoding: $0).start(on: session.loop) })
+        }
         if volumes { return try backUpVolumes(session) }
-        var run = try BackupRun(
-            session, machine: machine ?? ThisMachine.name, directory: directory, caKey: caKey)
-        try run.perform(isForced: now)
+        var run = try job(
+            BackupRun(JobSession(session), machine: machine ?? ThisMachine.name) {
+                try LocalBackups(
+                    directory, Descriptor.exists(caKey) ? CAKey(path: caKey) : nil, session)
+            })
+        try job(run.perform(isForced: now))
         if let damage = run.damage { session.note(damage) }
         let result = JSON([
             "taken": run.taken.map { .string($0.description) } ?? .null,
@@ -249,15 +262,28 @@ package struct BackupRunVerb: Verb {
         guard run.failures.isEmpty else { throw .failed(run.failures.joined(separator: "; ")) }
     }
 
+    /// Without --now, only the first member does anything.
     private func backUpVolumes(_ session: CommandContext) throws(CommandError) {
-        var run = VolumeBackupRun(session, caKey: caKey, isForced: now)
-        try run.perform(on: machine ?? ThisMachine.name, only: only)
-        if session.isJSON || !run.taken.isEmpty {
-            session.print(
-                JSON(["taken": .strings(run.taken)]),
-                or: "backed up \(run.taken.joined(separator: ", "))".printable)
+        let key = Result { try CAKey(path: caKey) }.mapError { BackupFailure($0) }
+        var run = VolumeBackupRun(JobSession(session), key: key, isForced: now)
+        let first = now ? nil : try MachineShell.volumeBackupMember(session)
+        if now || first?.machine == machine ?? ThisMachine.name {
+            // Runs on one machine take turns.
+            let lock = try? FileDescriptor(opening: caKey, O_RDONLY)
+            defer { extendLifetime(lock) }
+            _ = try BlockingCalls(session).run { lock.map { flock($0.raw, LOCK_EX) } }
+            try job(run.perform(only: only))
         }
-        guard run.failures.isEmpty else { throw .failed(run.failures.joined(separator: "; ")) }
+        let taken = run.taken.map { "\($0.data.names) (\(Formatting.size(Int64($0.size))))" }
+        if session.isJSON || !taken.isEmpty {
+            session.print(
+                JSON(["taken": .strings(taken)]),
+                or: "backed up \(taken.joined(separator: ", "))".printable)
+        }
+        for warning in run.warnings { session.note("warning: \(warning)".printable) }
+        guard run.failures.isEmpty else {
+            throw .failed(run.failures.joined(separator: "; ").printable)
+        }
     }
 
     static func summary(_ result: JSON) -> String {

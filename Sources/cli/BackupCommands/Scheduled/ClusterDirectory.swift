@@ -1,3 +1,4 @@
+internal import BackupOperations
 internal import Backups
 internal import Base
 internal import CommandBase
@@ -46,7 +47,7 @@ struct ClusterDirectory {
 
     func savedTarget() throws(CommandError) -> BackupTarget? {
         guard Descriptor.exists(targetFile) else { return nil }
-        return try BackupTarget(try Descriptor.readText(path: targetFile), from: "'\(targetFile)'")
+        return try job(BackupTarget(Descriptor.readText(path: targetFile), from: "'\(targetFile)'"))
     }
 
     func requiredTarget() throws(CommandError) -> BackupTarget {
@@ -106,8 +107,4 @@ struct ClusterDirectory {
         }
         throw .failed("cannot choose a backup in '\(location)': \(reason)")
     }
-}
-
-extension Loop {
-    static var wallSeconds: UInt64 { wallClock.nanoseconds / 1_000_000_000 }
 }

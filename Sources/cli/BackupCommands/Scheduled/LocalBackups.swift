@@ -1,4 +1,5 @@
 internal import Archive
+internal import BackupOperations
 internal import Backups
 internal import Client
 internal import CommandBase
@@ -11,18 +12,19 @@ internal import TLS
 internal import Wire
 
 /// The directory in which a member keeps its backups. It is locked for as long as this exists.
-final class LocalBackups {
+final class LocalBackups: MemberBackups {
     static let defaultPath = "/var/lib/martlet/backups"
 
     let path: String
     /// Newest first, of all series.
     private(set) var entries: [BackupPlace.Entry] = []
     private let directory: FileDescriptor
-    private let caKey: CAKey?
+    private let session: CommandContext
+    let caKey: CAKey?
 
     /// Waits for another run to end.
-    init(_ path: String, _ caKey: CAKey?) throws(CommandError) {
-        (self.path, self.caKey) = (path, caKey)
+    init(_ path: String, _ caKey: CAKey?, _ session: CommandContext) throws(CommandError) {
+        (self.path, self.caKey, self.session) = (path, caKey, session)
         do throws(FileError) {
             try SmallFile.makeFolder(path, mode: 0o700)
             directory = try FileDescriptor(opening: path, O_RDONLY | O_DIRECTORY)
@@ -39,6 +41,10 @@ final class LocalBackups {
     func size(of name: BackupName) -> Int { entries.first { $0.name == name }?.size ?? 0 }
 
     func path(of name: BackupName) -> String { "\(path)/\(name)" }
+
+    func open(_ name: BackupName) throws(CommandError) -> FileDescriptor {
+        FileDescriptor(owning: try Descriptor.openToRead(path(of: name)))
+    }
 
     /// A new backup has this name until it is verified.
     private var incoming: String { "\(path)/incoming" }
@@ -89,11 +95,11 @@ final class LocalBackups {
     // MARK: Taking and verifying
 
     /// A backup gets its name only when it has been read back.
-    func take(_ schedule: BackupSchedule, _ session: CommandContext) throws(CommandError)
+    func take(_ schedule: BackupSchedule) throws(CommandError)
         -> BackupName
     {
         defer { Descriptor.remove(incoming) }
-        try write(schedule, session)
+        try write(schedule)
         let (revision, size) = try verify(incoming)
         let name = BackupName(schedule, revision: revision)
         do throws(FileError) {
@@ -106,7 +112,7 @@ final class LocalBackups {
         return name
     }
 
-    private func write(_ schedule: BackupSchedule, _ session: CommandContext) throws(CommandError) {
+    private func write(_ schedule: BackupSchedule) throws(CommandError) {
         let sink = try BackupSink(incoming, overwrites: true, since: nil, caKey?.backupKey)
         defer { sink.discard() }
         sink.admit = { [self] (more, written) throws(CommandError) in

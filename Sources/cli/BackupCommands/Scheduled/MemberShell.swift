@@ -9,6 +9,9 @@ internal import Wire
 
 /// What backups do on a member's machine.
 extension MachineShell {
+    /// Without HOME it reads the machine's config file, and not one of root's own.
+    static let backupCommand = ["env", "-u", "HOME", "martlet", "backup", "run"]
+
     /// The members whose machines are online, by name.
     static func members(_ session: CommandContext) throws(CommandError) -> [MachineShell] {
         let view = try session.read(ClusterReader([.machines], in: nil), "read the machines").view
@@ -20,14 +23,19 @@ extension MachineShell {
             .map { MachineShell($0, view, session) }
     }
 
+    static func volumeBackupMember(_ session: CommandContext) throws(CommandError) -> MachineShell?
+    {
+        try members(session).first { $0.view.machines[$0.machine]?.copiesVolumes == true }
+    }
+
     /// Returns what `martlet backup run --json` prints there, or nil if the member's release has no
-    /// such command. Without HOME it reads the machine's config file, and not one of root's own.
+    /// such command.
     func runBackup(_ options: [String], silence: Instant.Span = .seconds(1_800))
         throws(CommandError) -> JSON?
     {
         var output: [UInt8] = []
         let exit = try run(
-            ["env", "-u", "HOME", "martlet", "backup", "run", "--json"] + options, silence: silence
+            MachineShell.backupCommand + ["--json"] + options, silence: silence
         ) {
             output += $0
             return output.count <= Limits.remoteResult

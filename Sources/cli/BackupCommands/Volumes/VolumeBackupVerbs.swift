@@ -1,4 +1,5 @@
 package import ArgumentParser
+internal import BackupOperations
 internal import Backups
 internal import Base
 internal import ClusterModel
@@ -18,7 +19,8 @@ package struct VolumeBackupVerb: Verb {
             "backup", "Back up volumes to the backup target now.",
             more: """
                 Without a name, this backs up every volume that has scheduled backups, the pushed \
-                images and the store. Needs the permission for 'martlet machine shell'.
+                images and the store, and checks a part of the volumes' backups. Needs the \
+                permission for 'martlet machine shell'.
                 """)
     }
 
@@ -57,6 +59,9 @@ package struct VolumeRestoreVerb: Verb {
     package static let examples = [
         Example("List a volume's backups", "martlet volume restore pgdata"),
         Example("Restore the newest", "martlet volume restore pgdata latest"),
+        Example(
+            "Write it to an archive instead",
+            "martlet volume restore pgdata latest --output pgdata.tar"),
         Example("Restore all that was on lost machines", "martlet volume restore --lost"),
     ]
     package static var configuration: CommandConfiguration {
@@ -65,7 +70,7 @@ package struct VolumeRestoreVerb: Verb {
             more: """
                 The backup is unpacked and checked beside the volume, or on another machine if that \
                 one is lost. Only then do the units restart on it, and what they had is set aside as \
-                'diverged'. Volumes that were backed up together are restored together. The command \
+                'diverged'. Their other volumes stay as they are, unless they are lost too. The command \
                 needs the CA key and access to the target, so run it with the config file from \
                 'martlet cluster init', or on a member.
                 """)
@@ -77,19 +82,22 @@ package struct VolumeRestoreVerb: Verb {
     @Option(help: VolumeChoice.machineHelp) package var machine: String?
     @Flag(help: "Restore every volume and pushed image of which no online machine has a copy.")
     package var lost = false
+    @Flag(help: "Also restore the volumes that were backed up together with this one.")
+    package var all = false
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Write the backup as a tar archive, or '-' for standard output, and change no volume.",
+            valueName: "file"))
+    package var output: String?
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
 
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard lost == (name == nil) else { throw .usage("specify either a volume or --lost") }
-        guard backup != nil || lost || !yes else {
-            throw .usage("--yes needs a backup, such as 'latest'")
-        }
-        guard let restore = try VolumeRestore(session) else {
-            throw .failed("no backup target is set. See 'martlet backup target set'")
-        }
+        try checkUsage()
+        guard let restore = try VolumeRestore(session) else { throw .failed(BackupTarget.unset) }
         guard let name else {
             let names = try restore.restoreLost(isAgreed: yes)
             return session.print(
@@ -100,50 +108,44 @@ package struct VolumeRestoreVerb: Verb {
         }
         let client = try VolumeClient(session, for: name)
         let request = try client.request(name, on: machine)
-        let backups = restore.backups(for: request)
-        guard let backup else { return list(backups, of: name, restore.vault, session) }
-        guard
-            let chosen = backups.first(where: {
-                ["latest", UTC.text(seconds: $0.time), $0.description].contains(backup)
-            })
-        else {
-            throw .failed(
-                "'\(name)' has no backup '\(backup)'. 'martlet volume restore \(name)' lists them"
-                    .printable)
+        guard let backup else {
+            return try job(VolumeBackupList(restore.catalog, request, in: client.view)).print(
+                of: name, session)
         }
-        let index = try restore.vault.index(chosen)
-        let draft = try CommandError.mapping(request.restore(index.data.volumes))
+        let index = try restore.choose(backup, for: request, in: client.view)
+        guard let output else { return try replace(request, from: index, restore, client, session) }
+        try restore.write(
+            request.archived(in: index.data), of: index, to: try ArchiveOutput(output, session))
+    }
+
+    private func checkUsage() throws(CommandError) {
+        guard lost == (name == nil) else { throw .usage("specify either a volume or --lost") }
+        guard !all || output == nil else {
+            throw .usage("an archive has one volume, so --output excludes --all")
+        }
+        let flags = [("--yes", yes && !lost), ("--all", all && !lost), ("--output", output != nil)]
+        if backup == nil, let (flag, _) = flags.first(where: \.1) {
+            throw .usage("\(flag) needs a backup, such as 'latest'")
+        }
+    }
+
+    private func replace(
+        _ request: VolumeRequest, from index: BackupIndex, _ restore: VolumeRestore,
+        _ client: VolumeClient, _ session: CommandContext
+    ) throws(CommandError) {
+        let volumes = request.restored(from: index.data, all: all)
+        let draft = try CommandError.mapping(request.restore(volumes))
+        var others = index.data
+        others.volumes.removeAll(where: volumes.contains)
+        if !others.volumes.isEmpty {
+            session.note("the backup also has \(others.names), which only --all restores".printable)
+        }
         let subject =
-            "\(draft.contents.names) on '\(draft.target)' from the backup of \(chosen.timeAndAge)"
+            "\(draft.contents.names) on '\(draft.target)' from the backup of \(index.name.timeAndAge)"
         if let warning = request.fencingWarning { session.note(warning.printable) }
         try session.confirm(yes, "restore \(subject), without what was written since".printable)
         try client.carryOut(
             try restore.stage(draft, from: index, client), "restore \(subject)",
             done: "restored \(subject)")
-    }
-
-    private func list(
-        _ backups: [BackupName], of name: String, _ vault: DataVault, _ session: CommandContext
-    ) {
-        var (table, rows) = (Table(["BACKUP", "AGE", "SIZE", "VOLUMES"], right: [2]), [JSON]())
-        for backup in backups {
-            let (index, time) = (try? vault.index(backup), UTC.text(seconds: backup.time))
-            let volumes = index?.data.volumes.map(\.name)
-            table.add([
-                time, Formatting.age(of: backup.time),
-                index.map { Formatting.size(Int64($0.size)) } ?? "-",
-                volumes?.joined(separator: ", ") ?? "cannot be read",
-            ])
-            rows.append(
-                JSON([
-                    "name": .string(backup.description), "time": .string(time),
-                    "bytes": index.map { .count($0.size) } ?? .null,
-                    "volumes": .strings(volumes ?? []),
-                ]))
-        }
-        session.print(.array(rows), or: rows.isEmpty ? "no backups found" : table.text)
-        if !rows.isEmpty, !session.isJSON {
-            session.note("to restore one, run 'martlet volume restore \(name.printable) BACKUP'")
-        }
     }
 }

@@ -1,61 +1,85 @@
+internal import BackupOperations
 internal import Backups
 internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
-internal import ObjectStorage
 internal import VolumeControl
 internal import Volumes
 internal import Wire
 
-/// Finds the backups of volumes, and restores them.
-final class VolumeRestore {
-    let vault: DataVault
+/// Restores volumes from their backups.
+struct VolumeRestore {
+    let catalog: VolumeCatalog
     private let session: CommandContext
-    private let series: String?
-    /// The backups of each subject, newest first, with the volumes and units that they are of.
-    private var subjects: [(data: VolumeSet, backups: [BackupName])] = []
 
     /// Nil if the cluster has no target. A restored store may have older credentials than `directory`.
     init?(_ session: CommandContext, _ directory: ClusterDirectory? = nil) throws(CommandError) {
         var target = try directory?.savedTarget()
         if target == nil { target = try BackupTarget.read(session) }
         guard let target else { return nil }
-        vault = DataVault(target.location, directory?.keys ?? CAKey.atHand(session), session)
-        (self.session, series) = (session, try BackupSchedule.series(session))
-        let all = try vault.list(VolumeSet.backupPrefix).filter {
-            $0.series == series || vault.canOpen($0)
-        }
-        for (_, backups) in Dictionary(grouping: all.sorted(by: >), by: \.subject) {
-            for name in backups {
-                do throws(CommandError) {
-                    subjects.append((try vault.index(name).data, backups))
-                    break
-                } catch {
-                    session.note("warning: \(error.message)")
-                }
-            }
-        }
+        let keys = directory?.keys ?? CAKey.atHand(session)
+        catalog = try job(VolumeCatalog(target, keys, JobSession(session)))
+        self.session = session
     }
 
-    var isEmpty: Bool { subjects.isEmpty }
-
-    /// Newest first, and those of an earlier cluster from the same directory last.
-    func backups(for request: VolumeRequest) -> [BackupName] {
-        let all = subjects.filter { request.canUseBackup(of: $0.data) }.flatMap(\.backups).sorted(
-            by: >)
-        return all.filter { $0.series == series } + all.filter { $0.series != series }
+    /// `word` is a backup's time or name, or "latest".
+    func choose(_ word: String, for request: VolumeRequest, in view: ClusterView)
+        throws(CommandError) -> BackupIndex
+    {
+        let name = request.single.name
+        let chosen = catalog.backups(for: request).first {
+            ["latest", UTC.text(seconds: $0.time), $0.description].contains(word)
+        }
+        guard let chosen else {
+            throw .failed(
+                "'\(name)' has no backup '\(word)'. 'martlet volume restore \(name)' lists them"
+                    .printable)
+        }
+        if word == "latest" { try checkIsIntact(chosen, request, view) }
+        return try job(catalog.index(chosen))
     }
 
-    func stage(_ draft: VolumeOperation, from index: DataVault.Index, _ client: VolumeClient)
+    /// Only an operator can tell whether the data from before a fresh start counts, or that from after it.
+    private func checkIsIntact(_ newest: BackupName, _ request: VolumeRequest, _ view: ClusterView)
+        throws(CommandError)
+    {
+        guard let intact = try job(catalog.history(of: request, in: view)).lastIntact else {
+            return
+        }
+        let message =
+            "the newest backup (\(newest.timeAndAge)) was taken after a volume began again. Name that "
+            + "time, or restore the last backup before with 'martlet volume restore "
+            + "\(request.single.name) \(UTC.text(seconds: intact.time))'"
+        throw .failed(message.printable)
+    }
+
+    func stage(_ draft: VolumeOperation, from index: BackupIndex, _ client: VolumeClient)
         throws(CommandError) -> VolumeOperation
     {
-        var parts: [Int: Int] = [:]
+        var open: ByteSource?
         return try client.stage(draft, isTrusted: true) { volume throws(CommandError) in
-            let stream = index.data.outermostVolumes.firstIndex(of: volume) ?? -1
-            defer { parts[stream, default: 0] += 1 }
-            return try vault.read(index, stream: stream, part: parts[stream] ?? 0)
+            let next = try job(open ?? catalog.archive(of: volume, in: index))
+            let bytes = try job(next())
+            open = bytes.isEmpty ? nil : next
+            return bytes
+        }
+    }
+
+    func write(_ volume: VolumeName, of index: BackupIndex, to output: ArchiveOutput)
+        throws(CommandError)
+    {
+        let next = try job(catalog.archive(of: volume, in: index))
+        var bytes = try job(next())
+        guard !bytes.isEmpty else {
+            throw .failed("'\(volume.name)' did not exist when that backup was taken".printable)
+        }
+        try output.write("downloading") { add throws(CommandError) in
+            while !bytes.isEmpty {
+                try add(bytes)
+                bytes = try job(next())
+            }
         }
     }
 
@@ -63,12 +87,12 @@ final class VolumeRestore {
     /// Returns the names of the volumes.
     func restoreLost(isAgreed: Bool) throws(CommandError) -> [String] {
         let view = try VolumeClient(session).view
-        let images = try ImageBackups(vault, view, session).restoreLost()
+        let images = try job(catalog.restoreLostImages(view))
         if images.restored > 0 {
             session.note("restored \(Formatting.count(images.restored, "blob")) of pushed images")
         }
 
-        let plan = LostVolumePlan(view) { backups(for: $0).first }
+        let plan = LostVolumePlan(view) { catalog.backups(for: $0).first }
         var (operations, failures) = ([VolumeOperation](), plan.failures.map(\.printable))
         for (data, machine, name) in plan.restores {
             let lost = "\(data.names) was on '\(machine)', which is lost or offline".printable
@@ -102,12 +126,14 @@ final class VolumeRestore {
     private func begin(_ data: VolumeSet, from name: BackupName) throws(CommandError)
         -> VolumeOperation
     {
-        let (client, index) = (try VolumeClient(session), try vault.index(name))
+        let (client, index) = (try VolumeClient(session), try job(catalog.index(name)))
         guard let group = client.view.volumeGroups.first(where: { $0.data == data }),
             !group.isOnline(client.view.machines)
         else { throw .failed("it is no longer lost") }
-        let draft = try CommandError.mapping(
-            VolumeRequest(group, in: client.view).restore(index.data.volumes))
+        let request = VolumeRequest(
+            group, data.volumes.first(where: index.data.volumes.contains), in: client.view)
+        try checkIsIntact(name, request, client.view)
+        let draft = try CommandError.mapping(request.restore(index.data.volumes))
         return try client.submit(
             try stage(draft, from: index, client), as: "restore \(data.names) from a backup")
     }

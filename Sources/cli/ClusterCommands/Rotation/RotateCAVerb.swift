@@ -117,6 +117,7 @@ package struct RotateCAVerb: Verb {
                 "Replaced the CA. The new one is valid until \(end).",
                 "\(dir) has the new credentials and cloud-configs. Replace your copies of them.",
                 "Keep \(folder.pki)/previous for as long as you keep earlier backups.",
+                "If the old key has leaked, set a new backup target: it opens all volumes in this one.",
             ]
             : ["All machines trust both CAs. To finish, run this command without --prepare."]
         let needs = [

@@ -34,47 +34,22 @@ package struct VolumeExportVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard let output, output != "-" else {
-            guard !session.terminal.out.isTerminal, !session.isJSON else {
-                throw .usage(
-                    "refusing to write an archive to a terminal, or as JSON. Use --output or a pipe"
-                )
-            }
-            _ = try export(to: "standard output", session, session.terminal.out.write)
-            return
-        }
-        guard !Descriptor.exists(output) else { throw .failed("'\(output)' already exists") }
-        let file = try Descriptor.create(output + ".partial")
-        defer { Descriptor.remove(output + ".partial") }
-        let size = try export(to: "'\(output)'", session) { Descriptor.write($0, to: file) }
-        try Descriptor.finish(file, output + ".partial", as: output)
-        session.print(
-            JSON(["file": .string(output), "bytes": .integer(size)]),
-            or: "wrote '\(output)' (\(Formatting.size(size)))")
-    }
-
-    private func export(
-        to name: String, _ session: CommandContext, _ write: @escaping ([UInt8]) -> String?
-    ) throws(CommandError) -> Int64 {
+        let archive = try ArchiveOutput(output, session)
         let client = try VolumeClient(session, for: volume.name)
         let request = try client.request(volume.name, on: volume.machine)
         try CommandError.mapping(request.checkOnline("export"))
-        var size: Int64 = 0
-        let (blocking, group) = (BlockingCalls(session), request.group)
-        let bar = ProgressReporter(session, "exporting", unit: .bytes) { (size, nil, 0) }
-        defer { bar.end() }
-        try client.export(request.single, from: group.machine, pause: group.exportPause) {
-            bytes throws(CommandError) in
-            if let reason = try blocking.run({ write(bytes) }) {
-                throw reason.isEmpty
-                    ? CommandError(.silent, "") : .failed("cannot write to \(name): \(reason)")
+        try archive.write("exporting") { add throws(CommandError) in
+            let group = request.group
+            var exists = false
+            try client.export(request.single, from: group.machine, pause: group.exportPause) {
+                bytes throws(CommandError) in
+                exists = exists || !bytes.isEmpty
+                try add(bytes)
             }
-            size += Int64(bytes.count)
+            guard exists else {
+                throw .failed("'\(volume.name)' does not exist on '\(group.machine)' yet".printable)
+            }
         }
-        guard size > 0 else {
-            throw .failed("'\(volume.name)' does not exist on '\(group.machine)' yet".printable)
-        }
-        return size
     }
 }
 

@@ -2,7 +2,6 @@ internal import Backups
 internal import Base
 internal import Client
 internal import ClusterModel
-internal import CommandBase
 internal import EventLoop
 internal import ImageCatalog
 internal import ImageFormat
@@ -17,12 +16,12 @@ struct ImageBackups {
     private static let uploadPart = 512 << 10
 
     private let vault: DataVault
-    private let session: CommandContext
+    private let session: any BackupSession
     private let placement: BlobPlacement
     /// By subject.
     private let blobs: [String: BlobID]
 
-    init(_ vault: DataVault, _ view: ClusterView, _ session: CommandContext) {
+    init(_ vault: DataVault, _ view: ClusterView, _ session: any BackupSession) {
         (self.vault, self.session, placement) = (
             vault, session, BlobPlacement(view.pushedImages.inventories)
         )
@@ -35,37 +34,36 @@ struct ImageBackups {
     /// Tries one machine after the other.
     private func withAny(
         of machines: [BlobPlacement.Machine],
-        _ body: (MachineConnection) throws(CommandError) -> Void
-    ) throws(CommandError) {
-        var failure = CommandError.failed("no machine that keeps images is online")
+        _ body: (MachineConnection) throws -> Void
+    ) throws {
+        var failure: any Error = BackupFailure("no machine that keeps images is online")
         for address in machines.compactMap({ try? Address($0.inventory.address) }).prefix(3) {
             let connection = try session.client().machine(at: address)
             defer { connection.close() }
-            do throws(CommandError) { return try body(connection) } catch { failure = error }
+            do { return try body(connection) } catch { failure = error }
         }
         throw failure
     }
 
     /// A blob that no machine has is a problem of its own.
-    func backUp(_ schedule: BackupSchedule) throws(CommandError) {
+    func backUp(_ schedule: BackupSchedule) throws {
         let kept = schedule.own(try vault.list(ImageBackups.prefix))
         let current = Set(kept.filter(vault.canOpen).map(\.subject))
         for (subject, blob) in blobs
         where !current.contains(subject) && !placement.holders(of: blob).isEmpty {
-            try withAny(of: placement.holders(of: blob)) { connection throws(CommandError) in
+            try withAny(of: placement.holders(of: blob)) { connection in
                 try vault.write(BackupName(schedule, revision: 1, of: subject)) {
-                    add throws(CommandError) in
+                    add in
                     try download(blob, connection, add)
                 }
             }
         }
-        try collect(kept, schedule)
     }
 
     private func download(
         _ blob: BlobID, _ connection: MachineConnection,
-        _ add: ([UInt8]) throws(CommandError) -> Void
-    ) throws(CommandError) {
+        _ add: ([UInt8]) throws -> Void
+    ) throws {
         var (request, part) = (ImageFetchRequest(sha256: blob), ImageFetchResponse())
         let decoder = BlobDecoder(sha256: blob, limit: .max)
         while !part.isLast {
@@ -75,15 +73,16 @@ struct ImageBackups {
             guard decoder.decode(part.bytes, output: { _ in }),
                 part.isLast ? decoder.finish() : !part.bytes.isEmpty
             else {
-                throw .failed("the blob \(Hex.text(blob)) is damaged")
+                throw BackupFailure("the blob \(Hex.text(blob)) is damaged")
             }
             request.offset += UInt64(part.bytes.count)
             if !part.bytes.isEmpty { try add(part.bytes) }
         }
-        try add([])
     }
 
-    private func collect(_ kept: [BackupName], _ schedule: BackupSchedule) throws(CommandError) {
+    /// Deletes the blobs that no backup of the store can name any more.
+    func collect(_ schedule: BackupSchedule) throws {
+        let kept = schedule.own(try vault.list(ImageBackups.prefix))
         let markers = schedule.own(try vault.list(ImageBackups.unusedPrefix))
         let store = markers.isEmpty ? [] : try vault.list(BackupName.prefix)
         var unused = Set(kept.map(\.subject)).subtracting(blobs.keys)
@@ -92,6 +91,10 @@ struct ImageBackups {
             if unused.remove(subject) != nil {
                 guard schedule.hasOutlived(marker, store: store) else { continue }
                 for name in kept where name.subject == subject { try vault.delete(name) }
+            }
+            // A deletion that has failed halfway leaves parts without an index.
+            for name in schedule.own(try vault.incomplete(subject)) where name.time <= marker.time {
+                try vault.delete(name)
             }
             try vault.delete(marker)
         }
@@ -103,14 +106,14 @@ struct ImageBackups {
     }
 
     /// Uploads the blobs that no machine has. Returns how many it has restored, and how many have no backup.
-    func restoreLost() throws(CommandError) -> (restored: Int, missing: Int) {
+    func restoreLost() throws -> (restored: Int, missing: Int) {
         let lost = blobs.filter { placement.holders(of: $0.value).isEmpty }
         let kept = Dictionary(
             try vault.list(ImageBackups.prefix).filter(vault.canOpen).map { ($0.subject, $0) },
             uniquingKeysWith: max)
         for (subject, blob) in lost {
             guard let index = try kept[subject].map(vault.index) else { continue }
-            try withAny(of: placement.keepers(of: blob)) { connection throws(CommandError) in
+            try withAny(of: placement.keepers(of: blob)) { connection in
                 try upload(index, as: blob, connection)
             }
         }
@@ -118,8 +121,8 @@ struct ImageBackups {
         return (restored, lost.count - restored)
     }
 
-    private func upload(_ index: DataVault.Index, as blob: BlobID, _ connection: MachineConnection)
-        throws(CommandError)
+    private func upload(_ index: BackupIndex, as blob: BlobID, _ connection: MachineConnection)
+        throws
     {
         var request = ImageUploadRequest(sha256: blob)
         for number in 0..<index.streams.joined().count {

@@ -1,17 +1,14 @@
-internal import Backups
+package import Backups
 internal import Base
 internal import Client
 internal import ClusterModel
-internal import ClusterOperations
-internal import ClusterQueries
-internal import CommandBase
 internal import EventLoop
 internal import TLS
 internal import Wire
 
 /// Reads from the store what a `BackupSchedule` needs to know of the cluster.
 extension BackupSchedule {
-    init(reading session: CommandContext, keyID: String) throws(CommandError) {
+    init(reading session: any BackupSession, keyID: String) throws {
         let known = try Self.series(session)
         let series = if let known { known } else { try Self.drawSeries(session) }
         self.init(
@@ -20,15 +17,14 @@ extension BackupSchedule {
     }
 
     /// Nil before the cluster's first scheduled backup.
-    static func series(_ session: CommandContext) throws(CommandError) -> String? {
+    package static func series(_ session: any BackupSession) throws -> String? {
         let pair = try session.readKey(SystemKeys.backupSeries, "read the series of backups")
         return pair.map { String(decoding: $0.value, as: UTF8.self) }
     }
 
     /// The last revision that changed a unit, a project or the machine of a volume.
-    static func lastChange(_ session: CommandContext) throws(CommandError) -> Int64 {
-        var revision = try session.read(ClusterReader([.volumes], in: nil), "read the volumes").view
-            .lastHandover
+    static func lastChange(_ session: any BackupSession) throws -> Int64 {
+        var revision = try session.volumeView().lastHandover
         for prefix in [SystemKeys.units, SystemKeys.projects] {
             let request = RangeRequest(
                 key: prefix, rangeEnd: SystemKeys.end(of: prefix), limit: 1, keysOnly: true,
@@ -42,7 +38,7 @@ extension BackupSchedule {
     }
 
     /// Of several members that draw at once, the first one wins.
-    private static func drawSeries(_ session: CommandContext) throws(CommandError) -> String {
+    private static func drawSeries(_ session: any BackupSession) throws -> String {
         let drawn = Hex.text(Secret.random(count: BackupName.seriesDigits / 2))
         let put = PutRequest(key: SystemKeys.backupSeries, value: Array(drawn.utf8))
         let request = TxnRequest(
@@ -54,7 +50,7 @@ extension BackupSchedule {
         return try series(session) ?? drawn
     }
 
-    static func isEmpty(_ session: CommandContext) throws(CommandError) -> Bool {
+    package static func isEmpty(_ session: any BackupSession) throws -> Bool {
         for (start, end) in SystemKeys.userData {
             let request = RangeRequest(key: start, rangeEnd: end, limit: 1, keysOnly: true)
             let answer: RangeResponse = try session.call("read the store") {
@@ -62,8 +58,12 @@ extension BackupSchedule {
             }
             if !answer.kvs.isEmpty { return false }
         }
-        return try session.askTree("read the store") {
+        let root: TreeResponse = try session.call("read the store") {
             $0.list(TreeRequest(action: .get, path: Array("/".utf8)), session.retryPolicy, then: $1)
-        }.nodes.isEmpty
+        }
+        if let failure = root.failure {
+            throw BackupFailure("cannot read the store: \(failure.message)")
+        }
+        return root.nodes.isEmpty
     }
 }

@@ -1,0 +1,109 @@
+internal import Backups
+internal import ClusterModel
+internal import UnitFiles
+internal import VolumeControl
+internal import Volumes
+internal import Wire
+
+/// Checks the repository and deletes old backups. A failure stays in `state` until that step succeeds.
+struct RepositoryUpkeep {
+    let place: OpenTarget
+    let schedule: BackupSchedule
+    let session: any BackupSession
+    var state: BackupUpkeep
+
+    /// This cluster's backups in the repository.
+    private func listed() throws -> [BackupName] {
+        try place.vault.list(BackupName.snapshotPrefix).filter { $0.series == schedule.series }
+    }
+
+    /// Returns the failure, if a check was due and has failed.
+    mutating func check(isForced: Bool) -> String? {
+        let hasFailed = !state.checkFailure.isEmpty
+        guard isForced || schedule.isCheckDue(last: state.checked, hasFailed: hasFailed),
+            // The backups report a target that is down, and the check stays due.
+            let names = try? listed()
+        else { return nil }
+        state.checkFailure = ""
+        guard !names.isEmpty else { return nil }
+        state.checked = schedule.now
+        do { try check(names, again: hasFailed) } catch {
+            state.checkFailure = BackupFailure(error).message
+            return state.checkFailure
+        }
+        return nil
+    }
+
+    private mutating func check(_ names: [BackupName], again: Bool) throws {
+        let indexes = try names.filter(place.vault.canOpen).map(place.vault.index)
+        let sizes = Dictionary(indexes.map { ($0.name.subject, $0.size) }, uniquingKeysWith: max)
+        let share = CheckedShare(part: state.part, parts: state.parts)
+            .next(hasFailed: again, bytes: sizes.values.reduce(0, &+))
+        (state.part, state.parts) = (share.part, share.parts)
+        try place.repository.check(share)
+        let snapshots = Dictionary(grouping: try place.repository.snapshots(), by: \.backup)
+        for index in indexes {
+            let isWhole = index.archives.allSatisfy { archive in
+                snapshots[index.name, default: []].contains { $0.id.hasPrefix(archive.snapshot) }
+            }
+            guard isWhole else {
+                throw BackupFailure(
+                    "the repository lacks a snapshot of '\(index.name)'. If it is lost, delete that file"
+                )
+            }
+        }
+    }
+
+    /// Deletes unused images, and applies the retention of the volumes that have a new backup, or of all
+    /// after a failure. Nothing is deleted after a failed check, since the old backups
+    /// may be the intact ones. Returns the failure.
+    mutating func prune(after taken: [VolumeSet], isForced: Bool) -> String? {
+        let isRetry = !state.pruneFailure.isEmpty
+        guard state.checkFailure.isEmpty,
+            !taken.isEmpty || isForced || schedule.isDeletionDue(last: state.pruned),
+            // The backups report a target that is down.
+            !taken.isEmpty || (try? listed()) != nil
+        else { return nil }
+        let failure = BackupFailure.message { try prune(taken, isRetry: isRetry) }
+        (state.pruned, state.pruneFailure) = (schedule.now, failure)
+        return failure.isEmpty ? nil : failure
+    }
+
+    private func prune(_ taken: [VolumeSet], isRetry: Bool) throws {
+        let view = try session.volumeView()
+        var (isNeeded, failures) = (false, [any Error]())
+        do { try ImageBackups(place.vault, view, session).collect(schedule) } catch {
+            failures.append(error)
+        }
+        for group in view.volumeGroups where group.isOnline(view.machines) {
+            guard taken.contains(group.data) || isRetry && group.wantsBackups(hasTarget: true)
+            else { continue }
+            do { isNeeded = try expire(group) || isNeeded } catch { failures.append(error) }
+        }
+        if isNeeded || isRetry && failures.isEmpty, case let names = try listed(), !names.isEmpty {
+            // Where nothing can be deleted, restic's exclusive lock would stay and block all backups.
+            try place.vault.checkDeletion()
+            let unlisted = try place.repository.snapshots().filter {
+                schedule.forgets($0.backup, listed: names)
+            }
+            try place.repository.prune(forgetting: unlisted)
+        }
+        if let failure = failures.first { throw failure }
+    }
+
+    /// Returns whether that has left snapshots without an index.
+    private func expire(_ group: VolumeGroup) throws -> Bool {
+        let policy = group.backup ?? BackupPolicy()
+        let expired = schedule.expired(
+            try place.vault.backups(of: group.data),
+            Retention(newest: policy.keep, days: policy.keepDays))
+        guard try expired.isEmpty || !session.lossHistory(of: group).holdsRetention else {
+            return false
+        }
+        let incomplete = try place.vault.incomplete(BackupName.partsPrefix + group.data.backupLabel)
+        for name in expired + incomplete.filter(schedule.isAbandoned) {
+            try place.vault.delete(name)
+        }
+        return expired.contains(where: \.isInRepository)
+    }
+}
