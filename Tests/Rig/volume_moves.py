@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import re
+import tarfile
 import time
 
 from container_images import PROBE, push, save, start_plain

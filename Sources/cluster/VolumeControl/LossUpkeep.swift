@@ -87,5 +87,7 @@ struct LossUpkeep {
             draft.delete(oldest)
         }
         draft.put(loss)
+        // That makes a backup of the store due. An earlier one does not know which copy must stay.
+        draft.write(SystemKeys.volumeRevision, [])
     }
 }
