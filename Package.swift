@@ -442,7 +442,8 @@ let package = Package(
         library(
             "cli/CommandBase",
             [
-                "Tunnels", "RPC", "Daemon", "Client", "EventLoop", "TLS", "Wire", "Base",
+                "ClusterModel", "Tunnels", "RPC", "Daemon", "Client", "EventLoop", "TLS", "Wire",
+                "Base",
                 argumentParser,
             ]),
         library(

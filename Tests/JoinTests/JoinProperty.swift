@@ -20,6 +20,9 @@ func joinComplaint(_ bytes: [UInt8]) -> String? {
         return "an identity is not read back"
     }
     _ = StoreConfig(file: text)
+    _ = JoinToken("martlet1.\(String(repeating: "a", count: 64)).secret").map {
+        LastCluster(decoding: bytes, for: $0)
+    }
     return requestComplaint(bytes)
 }
 

@@ -85,7 +85,7 @@ struct JoiningMachine {
         case .remember(let member): state.knownMember = member
         case .writeClusterConfig: state.cluster = settings.storeHosts(known: state.storeMembers)
         case .announceAddress(let address): state.announcedAddress = address
-        case .markWorker, .restartStore, .confirmIdentity, .startDaemons: break
+        case .markWorker, .restartStore, .confirmIdentity, .startDaemons, .leave: break
         }
     }
 

@@ -113,6 +113,20 @@ extension MachineTrust.Stored {
         #expect(stored.beCorrected(by: &trust) == 1 && trust.denyList.entries.isEmpty)
     }
 
+    @Test mutating func onlyARevokedKeyIsToldOfItsRemoval() {
+        var trust = cluster.machines[0].trust
+        stored.perform([removal(of: 1).put])
+        trust.follow(stored, at: 1)
+        let removed = cluster.machines[1]
+        let names = [removed, cluster.machines[0]].map {
+            trust.removedMachine(
+                in: JoinStatusRequest(
+                    user: removed.identity.role.user(removed.name),
+                    publicKey: Array($0.identity.publicKey.utf8)))
+        }
+        #expect(names == [removed.name, nil])
+    }
+
     @Test mutating func theOldestRevocationMakesRoom() {
         var trust = cluster.machines[0].trust
         let all = (0...Int64(Revocation.limit)).map {

@@ -153,6 +153,9 @@ private let machineCases = [
         $0.view.machines["m1"]?.health = MachineHealth(clockOffset: .min)
         $0.view.machines["m2"]?.health = MachineHealth(clockOffset: 6)
     },
+    Case("a removed machine that calls", "warning machine-removed removed/m9") {
+        $0.view.removedMachines["m9"] = "10.0.0.9"
+    },
     Case("a duplicate name", "error duplicate-name name/m1") {
         $0.view.nameConflicts["m1"] = NameConflict()
     },

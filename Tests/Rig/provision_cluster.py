@@ -242,6 +242,7 @@ def test_a_removed_worker_loses_its_access():
     node("n5", "systemctl", "stop", "martlet-scheduler")
     until("it is removed", lambda: martlet("machine", "remove", "n5", "--yes", code=None).returncode == 0)
     until("its user is gone", lambda: "worker:n5" not in martlet("store", "user", "list").stdout)
+    until("it knows", lambda: join_state("n5")["state"] == "removed")
     rig("crash", "n5")
 
 

@@ -122,6 +122,8 @@ def test_all_members_are_lost():
     MACHINES.append("n5")
     await_whole(MACHINES)
     replace_all_members()
+    assert "founded separately" in martlet("unit", "list", code=1).stderr
+    (DIRECTORY / "config.cluster-id").unlink()
     martlet("secret", "put", "only", FOLDER / "password")
     assert "--overwrite" in martlet("cluster", "recover", DIRECTORY, "--yes", "--backup", file, code=1).stderr
     martlet("secret", "remove", "only", "--yes")

@@ -29,6 +29,7 @@ struct AgentHarness {
     private(set) var admission = Admission.admitted
     private(set) var log: [String] = []
     private(set) var connections = 0
+    private(set) var gates: [String: Instant] = [:]
     private(set) var watches = 0
     private var notes: [String: Reconciler.DesiredUnit] = [:]
     private var markers: Set<String> = []
@@ -169,6 +170,7 @@ struct AgentHarness {
             perform(operation)
             if case .findVolumes = operation { return .file(operation, .done(volumes)) }
             return .file(operation, .done([]))
+        case .gate(let unit, let end): gates[unit] = end
         case .admission(let new): admission = new
         case .log(let line): log.append(line.text)
         case .image(.pull(let image, let unit)): pulls[unit] = image

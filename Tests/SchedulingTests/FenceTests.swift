@@ -1,3 +1,4 @@
+import Base
 import Records
 import Scheduling
 import Testing
@@ -38,6 +39,35 @@ import Wire
         harness.reply(.renewFenceLease, .done)
         arm(&harness)
         #expect(harness.takeJobs().last == "start \(unit)")
+    }
+
+    @Test func onlyAFreshRenewalExtendsTheGateAndItStaysUntilTheUnitHasStopped() {
+        var harness = AgentHarness()
+        lock(&harness)
+        arm(&harness)
+        harness.run(unit)
+        harness.wait(3)
+        let end = harness.now + .seconds(13)
+        harness.reply(.renewFenceLease, .done)
+        #expect(harness.gates[unit] == end)
+        // The machine is frozen while the next reply is on its way.
+        harness.wait(3)
+        harness.wait(120)
+        harness.reply(.renewFenceLease, .done)
+        harness.assign(unit, "", .gone)
+        #expect(harness.gates[unit] == end)
+        harness.run(unit, through: ["deactivating", "inactive"])
+        #expect(harness.gates.isEmpty)
+    }
+
+    @Test func aGateThatIsWrittenLateStaysClosed() {
+        let (gate, end) = (FenceGate(of: unit, .address("10.1.0.2")), Instant.zero + .seconds(13))
+        let script = gate.script(
+            until: end, at: Time(now: .zero + .seconds(1), wall: 100_500_000_000))
+        #expect(script.contains("ip timeout 12000ms") && script.contains("meta time < 113 "))
+        for now in [end, end + .seconds(1)] {
+            #expect(!gate.script(until: end, at: Time(now: now, wall: 0)).contains("add element"))
+        }
     }
 
     @Test func aSecretThatArrivesAfterTheTimerStartsNothing() {

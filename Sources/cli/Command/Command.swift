@@ -35,6 +35,7 @@ package enum Command {
                 on: loop)
             defer { session.close() }
             session.verbName = type(of: verb).configuration.commandName ?? ""
+            session.clusterCheck = type(of: verb).clusterCheck
             try verb.perform(session)
             try session.finish()
             return 0

@@ -8,6 +8,7 @@ internal import EventLoop
 internal import Problems
 
 package struct HealthVerb: Verb {
+    package static let clusterCheck = ClusterCheck.Policy.note
     package static let examples = [
         Example("List what is wrong", "martlet health"),
         Example("Wait until everything has started", "martlet health --wait --timeout 5m"),
@@ -44,6 +45,8 @@ package struct HealthVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard !watch else { return try follow(session) }
         let health = try wait ? waited(session) : read(session, EmptyClusterCheck(session))
+        // "No problems" would be taken for a statement about the cluster that the user knows.
+        if session.isClusterInDoubt, health.problems.isEmpty { throw CommandError(.silent, "") }
         try show(health, session)
         if health.problems.hasError { throw CommandError(.silent, "") }
         if wait, let obstacle = obstacle(health) { throw .failed("timed out: \(obstacle)") }

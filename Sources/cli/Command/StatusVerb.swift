@@ -11,6 +11,7 @@ internal import StoreCommands
 internal import Wire
 
 package struct StatusVerb: Verb {
+    package static let clusterCheck = ClusterCheck.Policy.note
     package static let examples = [
         Example("Check the store and the cluster", "martlet status"),
         Example(

@@ -11,5 +11,5 @@
 ///   with that program's code.
 /// - Destructive commands prompt for confirmation unless `--yes` is given.
 ///
-/// Imports: `Client`, `Tunnels`, `RPC`, `Wire`, `EventLoop`, `TLS`, `Daemon`, `Base`,
+/// Imports: `Client`, `ClusterModel`, `Tunnels`, `RPC`, `Wire`, `EventLoop`, `TLS`, `Daemon`, `Base`,
 /// ArgumentParser, the C library. Never: a command, or a library of a subsystem.

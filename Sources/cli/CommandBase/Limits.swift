@@ -20,6 +20,8 @@ package enum Limits {
     package static let pollInterval = Instant.Span.milliseconds(200)
     /// How long one member may take to answer `status` when others have.
     package static let memberTimeout = Instant.Span.seconds(2)
+    /// How long the other members may take to name their cluster when one has.
+    static let otherMembers = Instant.Span.milliseconds(200)
     /// The longest that may be asked for with `--timeout`.
     package static let maximumTimeout = Instant.Span.seconds(24 * 60 * 60)
     /// How long `trace` gives an instance to take a connection.

@@ -29,6 +29,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case instance(InstanceID, Instance?)
     case node(String, NodeRecord?)
     case nameConflict(String, NameConflict?)
+    case removedMachine(String, address: String?)
     case ban(of: String, BanRecord?)
     case problem(String, ProblemRecord?)
     case webhookStatus(WebhookKind, WebhookStatus?)
@@ -96,6 +97,10 @@ package enum ClusterRecord: Equatable, Sendable {
         if IngressRecords.owns(key) { return .ingress(key: key, value: value) }
         if let machine = name(SystemKeys.networkStatuses) {
             return .networkStatus(of: machine, NetworkStatus(stored: value))
+        }
+        if let machine = name(SystemKeys.removedMachines) {
+            return .removedMachine(
+                machine, address: value.map { String(decoding: $0, as: UTF8.self) })
         }
         if let machine = name(SystemKeys.outages) {
             return .outages(of: machine, OutageRecord(stored: value))

@@ -41,6 +41,8 @@ package struct ClusterView: Equatable, Sendable {
     package var nodes: [String: NodeRecord] = [:]
     package var provisioning: [String: ProvisioningStatus] = [:]
     package var nameConflicts: [String: NameConflict] = [:]
+    /// The addresses of the removed machines that still call the members.
+    package var removedMachines: [String: String] = [:]
     package var rebootLocks: [String: RebootRecord] = [:]
     package var updateRecords: [String: UpdateRecord] = [:]
     package var releaseRollout: ReleaseRollout?
@@ -118,6 +120,7 @@ package struct ClusterView: Equatable, Sendable {
         case .instance(let id, let instance): instances[id] = instance
         case .node(let name, let record): nodes[name] = record
         case .nameConflict(let name, let conflict): nameConflicts[name] = conflict
+        case .removedMachine(let name, let address): removedMachines[name] = address
         case .ban(let unit, let record): bans[unit] = record
         case .problem(let id, let record): problemRecords[id] = record
         case .webhookStatus(let kind, let status): webhookStatuses[kind] = status
@@ -157,6 +160,7 @@ package struct ClusterView: Equatable, Sendable {
         case .updates:
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
         case .health:
+            removedMachines = [:]
             (bans, nameConflicts, problemRecords, webhookStatuses) = ([:], [:], [:], [:])
             (outages, backups, isRotatingCA) = ([:], [:], false)
         }

@@ -20,7 +20,7 @@ extension ClusterView {
             return Finding(problem, after: nil)
         }
         let unstable = outages.keys.sorted().compactMap { instability(of: $0, at: now) }
-        return ofEach + unstable + rebooting + duplicateNames + duplicateAddresses
+        return ofEach + unstable + rebooting + removed + duplicateNames + duplicateAddresses
             + lostVolumes(reboots)
     }
 
@@ -122,6 +122,18 @@ extension ClusterView {
             "update-alarm/\(name)", .updateAlarm, .warning, on: name,
             "may miss updates: \(alarms.joined(separator: "; "))",
             run: "martlet update why --machine \(name.shellWord)")
+    }
+
+    /// The record outlasts the last call, so the machine may have been reset and have joined since.
+    private var removed: [Finding] {
+        removedMachines.filter { machines[$0.key]?.address != $0.value }.map { name, address in
+            Finding(
+                problem(
+                    "removed/\(name)", .machineRemoved, .warning, on: name,
+                    "was removed, but still calls from \(address). Shut it down, or run "
+                        + "'martlet machine reset --local' on it",
+                    run: "martlet machine reset --help"))
+        }
     }
 
     private var duplicateNames: [Finding] {

@@ -26,6 +26,7 @@ package struct Problem: Equatable, Sendable {
         case diskFilling = "disk-filling"
         case storeUncompacted = "store-uncompacted"
         case clockWrong = "clock-wrong"
+        case machineRemoved = "machine-removed"
         case duplicateName = "duplicate-name"
         case duplicateAddress = "duplicate-address"
         case tunnelDown = "tunnel-down"

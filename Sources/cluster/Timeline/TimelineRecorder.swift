@@ -77,7 +77,8 @@ package struct TimelineRecorder: Sendable {
         case .project(let name, let record): (.unit, "", nil, project(name, record))
         case .volumeTransfer(let key, let value): operation(key, value)
         case .pushedImages, .imagePin, .projectUnit, .ingress: nil
-        case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .ban, .problem,
+        case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
+            .problem,
             .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
             nil
         }

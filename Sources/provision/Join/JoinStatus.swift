@@ -14,7 +14,7 @@ package enum JoinFailure: Error, Equatable, Sendable, CustomStringConvertible {
 
 /// What the daemon reports in its status file, its log and `systemctl status`.
 package struct JoinStatus: Equatable, Sendable {
-    package enum State: String, Equatable, Sendable { case joining, joined, refused }
+    package enum State: String, Equatable, Sendable { case joining, joined, refused, removed }
 
     package let state: State
     package let message: String

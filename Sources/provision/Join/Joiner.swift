@@ -1,4 +1,5 @@
 package import Base
+internal import ClusterModel
 internal import TLS
 
 /// Takes a machine into its cluster, and keeps its certificate and its address current.
@@ -25,6 +26,8 @@ package struct Joiner: Equatable, Sendable {
         case startDaemons
         /// Tells the other daemons the machine's address, which its certificate has by now.
         case announceAddress(String)
+        /// Stops the store, the scheduler, the ingress and the cluster's units.
+        case leave
     }
 
     /// A member's answer to JOIN_STATUS.
@@ -34,6 +37,8 @@ package struct Joiner: Equatable, Sendable {
         case knowsCluster
         /// Its CA is not the one in the token.
         case otherCluster
+        /// It has the same CA, but not the cluster that this machine has left.
+        case otherFounding
         case unreachable(String)
     }
 
@@ -73,6 +78,7 @@ package struct Joiner: Equatable, Sendable {
     /// Since when a majority of the listed members has been ready to bootstrap.
     private var majoritySince: Int64?
     private var wasRefused = false
+    private var hasLeft = false
     /// Why the last attempt has left the machine without the address that it should have.
     package private(set) var addressFailure: String?
 
@@ -86,6 +92,15 @@ package struct Joiner: Equatable, Sendable {
         case (.probed(let address, let probe, round), .probing(var answers)):
             answers[address] = probe
             return decide(answers)
+        case (.observed(let state), .probing) where state.isRemoved:
+            machine = state
+            return begin()
+        case (.succeeded, .running([.leave], _)):
+            hasLeft = true
+            return begin()
+        case (.failed(let failure), .running([.leave], _)):
+            let message = "this machine was removed from the cluster, but \(failure)"
+            return stop(JoinStatus(.removed, message), for: Limits.longestRetry)
         case (.succeeded, .running(let steps, let thenProbes)):
             if case .requestAdmission(_, let addresses, _) = steps[0] {
                 certifiedAddress = addresses.first
@@ -104,6 +119,10 @@ package struct Joiner: Equatable, Sendable {
     // MARK: The start of an attempt
 
     private mutating func begin() -> [Effect] {
+        if machine.isRemoved {
+            let status = JoinStatus(.removed, RemovedMachine.notice)
+            return hasLeft ? stop(status, for: Limits.slowRetry) : run([.leave])
+        }
         if let job = machine.recovery, job.isRunning {
             return stop(JoinStatus(.joining, job.activity), for: Limits.longestRetry)
         }
@@ -225,7 +244,8 @@ package struct Joiner: Equatable, Sendable {
 
     private var targets: [String] {
         let former = own.move == nil ? nil : address
-        let known = (machine.cluster ?? []) + [machine.knownMember, former].compactMap { $0 }
+        let members = machine.cluster ?? machine.lastCluster?.members ?? []
+        let known = members + [machine.knownMember, former].compactMap { $0 }
         return (settings.members.map(\.address) + known).withoutRepeats
             .filter { !machine.addresses.contains($0) && Join.unicastAddress($0) != nil }
     }
@@ -270,7 +290,8 @@ package struct Joiner: Equatable, Sendable {
 
     /// Whether a cluster exists although no member of it has responded.
     private func knowsCluster(_ answers: [String: Probe]) -> Bool {
-        machine.knownMember != nil || targets.contains { answers[$0] == .knowsCluster }
+        machine.knownMember != nil || machine.formerCluster != nil
+            || targets.contains { answers[$0] == .knowsCluster }
             || machine.hasSeenWorker && targets.contains { answers[$0] != .notJoined }
     }
 
@@ -292,8 +313,16 @@ package struct Joiner: Equatable, Sendable {
             switch answers[target] {
             case .unreachable(let why): why
             case .otherCluster: "\(target) belongs to another cluster"
+            case .otherFounding: "\(target) belongs to a cluster that was founded separately"
             case .notJoined, .knowsCluster, .joined, nil: "\(target) has not joined yet"
             }
+        }
+        if machine.formerCluster != nil {
+            let goal =
+                "waiting for a member of the cluster that this machine has left, or for 'martlet "
+                + "cluster recover'. To give that cluster up, run 'martlet machine reset --local "
+                + "--new-cluster'"
+            return .transient(([goal] + details).joined(separator: "; "))
         }
         let goal =
             if machine.cluster == nil, settings.role == .member, knowsCluster(answers) {

@@ -29,6 +29,9 @@ package struct MachineState: Equatable, Sendable {
     package var knownMember: String?
     /// A worker that has a certificate has asked for the cluster, which proves that there was one.
     package var hasSeenWorker = false
+    package var lastCluster: LastCluster?
+    /// A member has said that the cluster has revoked this machine's key.
+    package var isRemoved = false
     package var recovery: RecoveryJob?
     /// When a recovery replaced the store that this worker cannot use; 0 if none did.
     package var recoveredAt: Int64 = 0

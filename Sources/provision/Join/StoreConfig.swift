@@ -112,6 +112,13 @@ package struct StoreConfig: Equatable, Sendable {
         return (lines + options.map(\.line)).joined(separator: "\n") + "\n"
     }
 
+    /// The seed in a founder's config file.
+    package static func seed(in file: String) -> String? {
+        let start = "cluster-token = "
+        return file.split(separator: "\n").first { $0.hasPrefix(start) }
+            .map { String($0.dropFirst(start.count)) }
+    }
+
     /// A config file that the join has written, with other options.
     package static func file(_ file: String, with options: [StoreOption]) -> String {
         let lines = file.split(separator: "\n").map(String.init).filter { line in

@@ -15,18 +15,23 @@ extension Provisioner {
     ]
     /// What the machine got by joining it.
     private static let identityFiles =
-        [Paths.clusterSettings, Records.directory + "/join"]
+        [Paths.clusterSettings, Records.directory + "/join", Records.directory + "/removed"]
         + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
         + ["store", "keys"].map { "/var/lib/martlet/" + $0 }
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
     private static let keptRecords = [
-        "user-data", "custom-data", "source", "platform-network", "reset",
+        "user-data", "custom-data", "source", "platform-network", "reset", lastCluster,
     ]
+    /// The join daemon's record, by which the machine returns to its cluster.
+    private static let lastCluster = "last-cluster"
 
-    /// With `newName`, the machine also gets a new ID, and its volumes are set aside.
-    package func reset(reboots: Bool, newName: String? = nil) -> Outcome {
+    /// With `newName`, the machine also gets a new ID, and its volumes are set aside. Only if it
+    /// `forgetsCluster` may it found or join another cluster with the same CA.
+    package func reset(reboots: Bool, newName: String? = nil, forgetsCluster: Bool = false)
+        -> Outcome
+    {
         do throws(Diagnostic) {
             try checkPrivileges()
             let begun = NewIdentity(marker: try tree.text(Provisioner.resetMarker))
@@ -40,6 +45,10 @@ extension Provisioner {
             try tree.write(
                 Plan.Entry(path: Provisioner.resetMarker, content: .file(marker, mode: 0o600)))
             try finishReset()
+            if forgetsCluster {
+                let path = "\(Records.directory)/\(Provisioner.lastCluster)"
+                try tree.write(Plan.Entry(path: path, content: .absent))
+            }
             if reboots { try reboot() }
         } catch {
             outcome.diagnostics.append(error)
@@ -57,6 +66,7 @@ extension Provisioner {
         guard isLive, tree.exists(Provisioner.resetMarker) else { return }
         let identity = NewIdentity(marker: try tree.text(Provisioner.resetMarker))
         try systemctl.stopDaemons(hostName: try facts().hostName)
+        try systemctl.stopScheduledUnits()
         if let identity { try setVolumesAside(identity) }
         // A copy keeps its cloud-config, and joins with it.
         let keepsConfig = identity != nil && tree.exists(Paths.joinSettings)

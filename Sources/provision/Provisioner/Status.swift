@@ -7,7 +7,7 @@ internal import TLS
 extension Provisioner {
     /// The report of the join daemon.
     struct JoinState: Equatable, Sendable {
-        /// `joining`, `joined` or `refused`; `pending` before the daemon's first report.
+        /// `joining`, `joined`, `refused` or `removed`; `pending` before the daemon's first report.
         var state: String
         var message: String?
     }

@@ -54,11 +54,16 @@ extension Systemctl {
         let stores =
             Names.isHostName(hostName) ? ["martlet-store@\(Names.short(hostName)).service"] : []
         let units =
-            ["martlet-store.socket", "martlet-discovery.socket", "martlet-discovery.service"]
-            + ["martlet-scheduler.service", ContainerNetwork.unit, Systemctl.joinService] + stores
-            + IngressHost.pathUnits + [IngressHost.unit, IngressHost.proxyUnit]
+            ClusterUnits.daemons + ["martlet-discovery.socket", "martlet-discovery.service"]
+            + [ContainerNetwork.unit, Systemctl.joinService] + stores
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
+    }
+
+    /// It does not wait, because a unit may take as long as it likes.
+    func stopScheduledUnits() throws(Diagnostic) {
+        let done = run(["stop", "--no-block"], ClusterUnits.scheduled)
+        if done.status != Systemctl.notInstalled { try done.check("stop the cluster's units") }
     }
 }
 

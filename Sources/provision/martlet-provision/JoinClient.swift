@@ -11,6 +11,8 @@ import Wire
 final class JoinClient {
     /// The CA that a member has last proven to have.
     private(set) var ca: Certificate?
+    /// Called with the address of a member that has said that this machine was removed.
+    var onRemoval: (String) -> Void = { _ in }
     private let context: DaemonContext
     private let settings: JoinSettings
     private let trust: TrustFollower
@@ -32,14 +34,14 @@ final class JoinClient {
         try trust.trust()?.authorities.trusted.map(\.certificate) ?? ca.map { [$0] } ?? []
     }
 
-    func probe(_ member: String, then done: @escaping (Joiner.Probe) -> Void) {
+    func probe(_ member: String, former: LastCluster?, then done: @escaping (Joiner.Probe) -> Void)
+    {
         probes.request(to: member, then: done) { done in
             verifiedStatus(of: member) { [self] outcome in
                 switch outcome {
                 case .failure(let failure): done(.unreachable(failure.description))
                 case .success(nil): reportOtherCluster(to: member) { done(.otherCluster) }
-                case .success(let status?):
-                    done(status.joined ? .joined : status.knowsCluster ? .knowsCluster : .notJoined)
+                case .success(let status?): done(Joiner.Probe(status, former: former))
                 }
             }
         }
@@ -90,7 +92,8 @@ final class JoinClient {
         }
     }
 
-    /// Asks with this machine's certificate, and then without: the machine may have missed a rotation.
+    /// Asks with this machine's certificate, and then without: the machine may have missed a rotation,
+    /// or have been removed.
     func status(
         of member: String, then done: @escaping (Result<JoinStatusResponse, JoinFailure>) -> Void
     ) {
@@ -99,8 +102,24 @@ final class JoinClient {
         statuses.request(to: member, then: done) { done in
             status(of: member, tls, keeps: settings.role == .member) { [self] outcome in
                 guard case .failure = outcome else { return done(outcome) }
-                verifiedStatus(of: member) { done((try? $0.get()).map { .success($0) } ?? outcome) }
+                verifiedStatus(of: member) { [self] second in
+                    guard let status = try? second.get() else { return done(outcome) }
+                    askAboutRemoval(member) { done(.success(status)) }
+                }
             }
+        }
+    }
+
+    /// Only a member's answer counts. A refused handshake proves nothing.
+    private func askAboutRemoval(_ member: String, then done: @escaping () -> Void) {
+        guard let certificate = own?.tls.certifiedKey?.certificate, let tls = try? anonymous()
+        else { return done() }
+        let request = JoinStatusRequest(
+            user: certificate.commonName ?? "", publicKey: certificate.publicKey?.pem ?? [])
+        call(.joinStatus, request, member, tls, Limits.probe, over: MemberTransport()) {
+            [self] (outcome: Result<JoinStatusResponse, JoinFailure>) in
+            if (try? outcome.get())?.isRemoved == true { onRemoval(member) }
+            done()
         }
     }
 
@@ -163,6 +182,7 @@ final class JoinClient {
     private func call<Answer: WireMessage>(
         _ method: Method, _ request: some WireMessage, _ member: String, _ tls: TLSContext,
         _ timeout: Instant.Span, keeps: Bool = false,
+        over transport: any Transport = DirectTransport(),
         _ done: @escaping (Result<Answer, JoinFailure>) -> Void
     ) {
         let send = { [self] (channel: Channel) -> Void in
@@ -185,18 +205,20 @@ final class JoinClient {
             if earlier.channel.isUp, earlier.tls === tls { return send(earlier.channel) }
             earlier.channel.close()
         }
-        connect(to: member, tls, onUp: send) { done(.failure(.transient($0))) }
+        connect(to: member, tls, transport, onUp: send) { done(.failure(.transient($0))) }
     }
 
     /// Makes one connection, and waits for it even if the handshake is slow. It is not made again.
     private func connect(
-        to member: String, _ tls: TLSContext, onUp: @escaping (Channel) -> Void,
+        to member: String, _ tls: TLSContext, _ transport: any Transport,
+        onUp: @escaping (Channel) -> Void,
         onFailure: @escaping (String) -> Void
     ) {
         let channel = Channel(
             on: context.loop, to: .host(member, port: Join.port),
             Settings(software: context.software),
-            generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: Keyring(tls))
+            generator: SeededGenerator(seed: Loop.seed(), name: "join"), keyring: Keyring(tls),
+            transport: transport)
         channel.onUp = { [unowned channel] _ in
             channel.onDown = { [unowned channel] _ in channel.close() }
             onUp(channel)
@@ -207,6 +229,18 @@ final class JoinClient {
         }
         channel.start()
     }
+}
+
+/// Accepts only a member. A worker may have a certificate for the address that a member once had.
+private struct MemberTransport: Transport {
+    func connect(
+        on loop: Loop, to address: Address, limit: Instant.Span,
+        then: @escaping (Result<EventLoop.Stream, TransportFailure>) -> Void
+    ) -> () -> Void {
+        DirectTransport().connect(on: loop, to: address, limit: limit, then: then)
+    }
+
+    func expectedPeer(at host: String) -> ExpectedPeer { .anyMember }
 }
 
 extension JoinFailure {

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -61,7 +62,9 @@ final class JoinServer {
         switch header.method {
         case .joinStatus:
             if connection.certificate?.workerName != nil { hasSeenWorker = true }
-            answer(connection, header, status)
+            var response = status
+            response.isRemoved = isRemoved(try? JoinStatusRequest(decoding: body), connection)
+            answer(connection, header, response)
         case .recoveryStatus, .recover: recover(connection, header, body)
         case .joinNewCa: acceptKey(connection, header, body)
         case .join:
@@ -82,9 +85,19 @@ final class JoinServer {
         return JoinStatusResponse(
             machine: ThisMachine.name, joined: registrar != nil && job?.isRunning != true,
             ca: keyring.context.authorities[0].pem,
-            knowsCluster: MachineFiles.knowsCluster || (job?.phase ?? .failed) != .failed,
+            knowsCluster: MachineFiles.knowsCluster(of: token)
+                || (job?.phase ?? .failed) != .failed,
             replacedClusters: record?.replacedClusters ?? [], recoveredAt: record?.time ?? 0,
-            authorities: authorities.flatMap { $0.newest.generation > 1 ? $0.encoded : nil } ?? [])
+            authorities: authorities.flatMap { $0.newest.generation > 1 ? $0.encoded : nil } ?? [],
+            clusterID: recovery.founding?.cluster ?? 0, foundingID: recovery.founding?.id ?? 0)
+    }
+
+    private func isRemoved(_ request: JoinStatusRequest?, _ connection: Connection) -> Bool {
+        guard let request, let name = try? trust.trust()?.removedMachine(in: request) else {
+            return false
+        }
+        registrar?.report(removed: name, at: Join.host(of: connection.peerName) ?? "")
+        return true
     }
 
     private func acceptKey(_ connection: Connection, _ header: FrameHeader, _ body: Bytes) {

@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -30,6 +31,9 @@ final class JoinService: Service {
     /// The members' addresses, as the store or the admitting member last told them.
     private var knownHosts: [String]?
 
+    /// It holds also while a full disk refuses the marker.
+    private var isRemoved = false
+
     private var name: String { machine?.name ?? ThisMachine.name }
     private var units: MachineUnits { MachineUnits(loop: context.loop, machine: name) }
 
@@ -48,6 +52,7 @@ final class JoinService: Service {
         timer = Timer(on: context.loop) { [weak self] _ in self?.observe() }
         interfaces = InterfaceWatch(on: context.loop) { [weak self] in self?.observe() }
         trust.onChange = { [weak self] in self?.trustChanged() }
+        members.onRemoval = { [weak self] in self?.noteRemoval(by: $0) }
         observe()
     }
 
@@ -88,7 +93,32 @@ final class JoinService: Service {
     private func readMachine() throws(JoinFailure) -> MachineState {
         var machine = try MachineFiles.observe(settings)
         try trust.amend(&machine)
+        machine.storeMembers = storeMembers.hosts
+        if isRemoved { machine.isRemoved = true }
+        try rememberCluster(of: machine)
         return machine
+    }
+
+    /// A failed write is repeated with the next observation, and must not hold up a renewal.
+    private func rememberCluster(of machine: MachineState) throws(JoinFailure) {
+        let record = machine.currentCluster(
+            store: recovery.founding?.cluster
+                ?? (recovery.isStoreStale ? nil : storeMembers.clusterID),
+            authorities: [settings.token.caHash] + (try trust.trust()?.fingerprints ?? []))
+        guard let record, record != machine.lastCluster else { return }
+        _ = try? MachineFiles.write(record.encoded, to: MachineFiles.lastCluster)
+    }
+
+    private func noteRemoval(by member: String) {
+        guard timer != nil, !MachineFiles.isRemoved else { return }
+        context.log.warning("the member at \(member) says that this machine was removed")
+        isRemoved = true
+        do throws(JoinFailure) {
+            try MachineFiles.write([], to: RemovedMachine.marker)
+        } catch {
+            context.log.error(error.description)
+        }
+        observe()
     }
 
     /// The machine may need a new certificate now.
@@ -104,7 +134,6 @@ final class JoinService: Service {
             machine = try readMachine()
             machine?.hasSeenWorker = server?.hasSeenWorker ?? false
             machine?.recoveredAt = recovery.recoveredAt
-            machine?.storeMembers = storeMembers.hosts
             try serve()
         } catch {
             reporter.report(JoinStatus(.joining, error.description))
@@ -121,7 +150,8 @@ final class JoinService: Service {
             case .report(let status): reporter.report(status)
             case .retry(let pause): timer?.start(after: spread(pause, after: event))
             case .probe(let member, let round):
-                members.probe(member) { [weak self] in self?.send(.probed(member, $0, round: round))
+                members.probe(member, former: machine?.formerCluster) { [weak self] in
+                    self?.send(.probed(member, $0, round: round))
                 }
             case .perform(let step):
                 perform(step) { [weak self] failure in
@@ -156,6 +186,10 @@ final class JoinService: Service {
 
     /// Opens a member's join port once it has a certificate, and admits others once it has joined.
     private func serve() throws(JoinFailure) {
+        guard machine?.isRemoved != true else {
+            server.take()?.close()
+            return
+        }
         guard settings.role == .member, let machine, machine.hasPinnedCA,
             machine.certificate?.commonName == settings.role.user(machine.name)
         else { return }
@@ -173,6 +207,7 @@ final class JoinService: Service {
         server.registrar = Registrar(
             client, listed: settings.members, token: settings.token, trust: trust,
             certificateLifetime: certificateLifetime, context.log)
+        recovery.check()
     }
 
     // MARK: Steps
@@ -206,6 +241,7 @@ final class JoinService: Service {
         case .writeClusterConfig:
             complete(done) { () throws(JoinFailure) in try writeClusterConfig() }
         case .startDaemons: units.startDaemons(done)
+        case .leave: units.leave(done)
         case .announceAddress(let address):
             context.log.info("this machine's address is \(address)")
             complete(done) { () throws(JoinFailure) in
@@ -243,11 +279,11 @@ final class JoinService: Service {
     }
 
     private func write(_ config: StoreConfig) throws(JoinFailure) {
-        let text = config.file(
-            pki: MachineFiles.pki, seed: "\(settings.token.caHash.prefix(16))-\(ThisMachine.id)",
-            options: settings.storeOptions)
-        try MachineFiles.write(
-            Array(text.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
+        let path = MachineFiles.storeConfig(of: name)
+        // Each founding draws its own seed, and so has its own cluster ID.
+        let seed = try MachineFiles.text(path).flatMap(StoreConfig.seed) ?? Hex.id(Loop.seed())
+        let text = config.file(pki: MachineFiles.pki, seed: seed, options: settings.storeOptions)
+        try MachineFiles.write(Array(text.utf8), to: path, mode: 0o640)
     }
 
     private func confirmIdentity(_ client: Client) -> Action {
@@ -272,7 +308,8 @@ final class JoinService: Service {
             key: SystemKeys.backupStatuses, rangeEnd: SystemKeys.end(of: SystemKeys.backupStatuses))
         let clear = storeCall { client.delete(statuses, $0, then: $1) }
         let record = machine?.recovery?.announcement.map { [clear, client.save($0), forget] } ?? []
-        run([confirmIdentity(client), enable] + record, closing: client, done)
+        let founding = FoundingRecord.write(with: client)
+        run([confirmIdentity(client), enable] + record + [founding], closing: client, done)
     }
 
     private func run(_ actions: [Action], closing client: Client, _ done: @escaping Completion) {

@@ -41,8 +41,10 @@ enum Limits {
     /// Refusals that are logged in one interval; the others are counted.
     static let loggedRefusals = 10
     static let refusalInterval = Instant.Span.seconds(10)
-    /// The seconds for which a refusal over a duplicate name is a problem of the cluster.
+    /// The seconds for which a duplicate name, or the call of a removed machine, is a problem of the cluster.
     static let conflictTTL: Int64 = 20
+    /// Between two reports of one removed machine.
+    static let removalReport = Instant.Span.seconds(8)
 
     /// Seconds between checks for revocations that have expired.
     static let trustCheck: Int64 = 3_600

@@ -11,6 +11,7 @@ struct LocalStore {
     var status = StatusResponse()
     var members: [MemberInfo] = []
     var recovery: RecoveryRecord?
+    var founding: Founding?
     var hasUserData = false
 
     static let socket = Address.unix("/run/martlet/store.sock")
@@ -43,7 +44,12 @@ struct LocalStore {
                     if !$0.nodes.isEmpty { store.hasUserData = true }
                 },
             ]
-        inOrder(reads + searches) { failure in
+        let founding = call {
+            client.range(RangeRequest(key: SystemKeys.founding, serializable: true), $0, then: $1)
+        } use: {
+            store.founding = Founding(cluster: store.clusterID, record: $0.kvs.first?.value)
+        }
+        inOrder(reads + [founding] + searches) { failure in
             context.loop.nextTurn { client.close() }
             done(failure == nil ? store : nil)
         }

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -16,6 +17,7 @@ enum MachineFiles {
     static let settings = "/etc/martlet/provision.conf"
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
+    static let lastCluster = "/var/lib/martlet/provision/last-cluster"
     private static let storeConfigs = "/etc/martlet/store"
     private static let knownMember = "/var/lib/martlet/provision/known-member"
 
@@ -41,6 +43,8 @@ enum MachineFiles {
         state.hasForeignStoreConfig = configs > (state.store == nil ? 0 : 1)
         state.hasStoreData = hasStoreData(of: state.name)
         state.knownMember = try text(knownMember)
+        state.lastCluster = try lastCluster(for: settings.token)
+        state.isRemoved = isRemoved
         state.recovery = try RecoveryFiles.load()
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false
@@ -58,7 +62,15 @@ enum MachineFiles {
         (try? SmallFile.names(in: storeData(of: machine)))?.isEmpty == false
     }
 
-    static var knowsCluster: Bool { FileStamp(of: knownMember) != nil }
+    static var isRemoved: Bool { FileStamp(of: RemovedMachine.marker) != nil }
+
+    static func knowsCluster(of token: JoinToken) -> Bool {
+        FileStamp(of: knownMember) != nil || (try? lastCluster(for: token)) != nil
+    }
+
+    private static func lastCluster(for token: JoinToken) throws(JoinFailure) -> LastCluster? {
+        try read(lastCluster).flatMap { LastCluster(decoding: $0, for: token) }
+    }
 
     /// Nil before the machine has joined.
     static func storeEndpoints() throws(JoinFailure) -> [Address]? {

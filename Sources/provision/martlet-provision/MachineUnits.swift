@@ -1,8 +1,10 @@
+import Daemon
 import EventLoop
 import Join
+import Provisioner
 import SystemdBus
 
-/// Starts the other daemons. It is connected to systemd only while it does so.
+/// Starts and stops the other daemons. It is connected to systemd only while it does so.
 struct MachineUnits {
     let loop: Loop
     let machine: String
@@ -20,6 +22,20 @@ struct MachineUnits {
             // The first leaves some out if it was loaded while only those were enabled.
             let targets = ["martlet.target", "martlet-daemons.target"]
             return [restartRunningDaemons(bus)] + targets.map { job(.start, $0, bus) }
+        }
+    }
+
+    /// The scheduler has stopped before its units are listed, so it starts none of them again.
+    func leave(_ done: @escaping Completion) {
+        let daemons = ClusterUnits.daemons + [store]
+        inOrder(
+            [{ stop(daemons, [], $0) }, { stop(ClusterUnits.scheduled, ["--no-block"], $0) }], done)
+    }
+
+    private func stop(_ units: [String], _ options: [String], _ done: @escaping Completion) {
+        Systemctl(loop: loop).start(["stop"] + options, units) {
+            let isStopped = $0.status == 0 || $0.status == Systemctl.notInstalled
+            done(isStopped ? nil : .transient("cannot stop its units: \($0.errors)"))
         }
     }
 

@@ -6,6 +6,8 @@ import Wire
 final class MemberWatch {
     /// Empty until the store has answered.
     private(set) var hosts: [String] = []
+    /// The store that has last told them.
+    private(set) var clusterID: UInt64?
     private var client: Client?
     private var call: RetriedCall?
 
@@ -22,6 +24,7 @@ final class MemberWatch {
         call = client?.watchMembers(
             CallPolicy(timeout: nil, rounds: nil),
             onAnswer: { [weak self] list in
+                self?.clusterID = self?.client?.clusterID
                 self?.hosts = list.members.flatMap(\.clientAddresses).compactMap(Join.host)
                     .compactMap(Join.unicastAddress)
             },

@@ -1,4 +1,5 @@
 import Client
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -25,6 +26,8 @@ final class RecoveryCalls {
 
     /// What this member tells other machines of its last recovery.
     var announcement: RecoveryRecord? { (try? RecoveryFiles.load())?.announcement ?? watch.record }
+
+    var founding: Founding? { watch.founding }
 
     func status(then done: @escaping (RecoveryStatusResponse) -> Void) {
         // A job that ends meanwhile may have written its record after the store was read.

@@ -1,4 +1,5 @@
 import Base
+import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
@@ -9,12 +10,14 @@ import Wire
 /// `RecoveryJob` going.
 ///
 /// A member asks the others all the time, because former members that return together have a quorum.
-/// A worker asks only while it cannot use the store.
+/// A worker asks only while it cannot use the store. `JoinClient` learns of a removal by the same calls.
 final class RecoveryWatch {
     private static let unit = "martlet-provision@recover.service"
 
     /// The last recovery that this member's store has recorded.
     private(set) var record: RecoveryRecord?
+    /// Of this member's store; nil until that has responded.
+    private(set) var founding: Founding?
     /// When a recovery replaced the store that this worker cannot use; 0 if none did.
     private(set) var recoveredAt: Int64 = 0
     var isStoreStale = false {
@@ -29,7 +32,11 @@ final class RecoveryWatch {
         (self.context, self.settings, self.members) = (context, settings, members)
         timer = Timer(on: context.loop) { [weak self] _ in self?.check() }
         timer?.start(after: Join::Limits.recoveryCheck)
+        // A removed machine must know before its scheduler starts the saved units.
+        if hasJoined { ask([]) }
     }
+
+    private var hasJoined: Bool { FileStamp(of: StoreSettings.clusterFile) != nil }
 
     func close() {
         timer?.close()
@@ -39,6 +46,11 @@ final class RecoveryWatch {
     /// `done` gets the state of a member's store.
     func check(then done: @escaping (LocalStore?) -> Void = { _ in }) {
         timer?.start(after: Join::Limits.recoveryCheck)
+        guard !MachineFiles.isRemoved else {
+            // The members report this machine for as long as it calls.
+            ask([])
+            return done(nil)
+        }
         guard settings.role == .member else {
             if isStoreStale { ask([]) { [weak self] _, status in self?.noteRecovery(status) } }
             return done(nil)
@@ -51,7 +63,7 @@ final class RecoveryWatch {
             return done(nil)
         }
         LocalStore.read(context) { [weak self] store in
-            if let store { self?.compare(store) }
+            if let store { self?.compare(store) } else if self?.hasJoined == true { self?.ask([]) }
             done(store)
         }
     }
@@ -68,7 +80,7 @@ final class RecoveryWatch {
     }
 
     private func compare(_ store: LocalStore) {
-        record = store.recovery
+        (record, founding) = (store.recovery, store.founding)
         if store.status.leaderID != 0 { timer?.start(after: Join::Limits.calmRecoveryCheck) }
         ask(store.members.map(\.peerAddress)) { [weak self] address, status in
             guard let self,
@@ -84,7 +96,9 @@ final class RecoveryWatch {
     }
 
     /// Asks the members that this machine knows, and those at these endpoints.
-    private func ask(_ endpoints: [String], use: @escaping (String, JoinStatusResponse) -> Void) {
+    private func ask(
+        _ endpoints: [String], use: @escaping (String, JoinStatusResponse) -> Void = { _, _ in }
+    ) {
         let known = ((try? MachineFiles.storeEndpoints()) ?? []).map(\.description)
         let hosts = settings.members.map(\.address) + (known + endpoints).compactMap(Join.host)
         let own = ThisMachine.addresses

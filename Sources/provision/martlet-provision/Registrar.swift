@@ -1,5 +1,7 @@
+import Base
 import Client
 import Daemon
+import EventLoop
 import Join
 import TLS
 import Wire
@@ -12,6 +14,8 @@ final class Registrar {
     private let trust: TrustFollower
     private let listed: [ClusterMember]
     private let certificateLifetime: Int64
+    /// When each removed machine was last reported.
+    private var reported: [String: Instant] = [:]
 
     init(
         _ client: Client, listed: [ClusterMember], token: JoinToken, trust: TrustFollower,
@@ -90,7 +94,7 @@ final class Registrar {
                 inOrder(removal + actions(admission.machine, identity, replacing: record), done)
             } catch {
                 if let conflict = admission.conflict(error, among: members) {
-                    publish(conflict, of: admission.machine)
+                    publish(conflict.encoded, as: SystemKeys.nameConflicts + admission.machine.utf8)
                 }
                 done(error)
             }
@@ -98,12 +102,19 @@ final class Registrar {
         inOrder([list] + reads + [register]) { done($0.map { .failure($0) } ?? .success(response)) }
     }
 
+    /// The caller has proven nothing, so it cannot make this member write often.
+    func report(removed machine: String, at address: String) {
+        let now = client.loop.now
+        if let last = reported[machine], now.since(last) < Limits.removalReport { return }
+        reported[machine] = now
+        publish(Array(address.utf8), as: SystemKeys.removedMachines + machine.utf8)
+    }
+
     /// The record outlasts the refused machine's pause, so it exists for as long as that keeps asking.
-    private func publish(_ conflict: NameConflict, of machine: String) {
+    private func publish(_ value: [UInt8], as key: [UInt8]) {
         client.grant(LeaseGrantRequest(ttl: Limits.conflictTTL)) { [client] outcome in
             guard let lease = try? outcome.get().id else { return }
-            let key = SystemKeys.nameConflicts + Array(machine.utf8)
-            client.put(PutRequest(key: key, value: conflict.encoded, lease: lease)) { _ in }
+            client.put(PutRequest(key: key, value: value, lease: lease)) { _ in }
         }
     }
 

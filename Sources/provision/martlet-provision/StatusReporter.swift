@@ -19,7 +19,11 @@ final class StatusReporter {
         }
         guard isChange else { return }
         let line = new.state == .refused ? "cannot join: \(new.message)" : new.message
-        if new.state == .refused { context.log.error(line) } else { context.log.info(line) }
+        if [.refused, .removed].contains(new.state) {
+            context.log.error(line)
+        } else {
+            context.log.info(line)
+        }
         context.report(line)
     }
 

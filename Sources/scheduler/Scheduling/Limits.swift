@@ -54,6 +54,10 @@ package enum Limits {
     /// The seconds after which a fence timer stops its unit, and those after which it kills it.
     package static let fenceTimeout: UInt64 = 9
     package static let fenceKill: UInt64 = 2
+    /// A unit may send for this long after a renewal: until its timer has killed it at the latest.
+    static let fenceGate = Instant.Span.seconds(13)
+    /// The fewest milliseconds for which a gate opens. The kernel rounds them down to its ticks.
+    static let shortestGate: UInt64 = 100
     /// An exclusive unit starts only this soon after the renewal that last restarted its timer.
     static let fenceStart = Instant.Span.seconds(7)
     /// A restored store has forgotten locks. The timers have stopped their units after this long.

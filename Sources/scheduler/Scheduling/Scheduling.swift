@@ -8,7 +8,7 @@
 ///   expired, and `Auditor` reads the assignments again.
 /// - Agent/: `Agent` carries out the actions of `Reconciler`. `Registration` keeps machine names and
 ///   IDs unique, and `Fence` holds the locks of exclusive units. `UnitReports` adds restarts and pulls
-///   to what is reported.
+///   to what is reported. `StandIn` stops units while no agent runs.
 /// - `Driver` passes events to a core, and its effects to whoever performs them.
 ///
 /// Invariants:

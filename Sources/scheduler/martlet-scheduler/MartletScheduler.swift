@@ -45,7 +45,8 @@ struct MartletScheduler: DaemonCommand {
 
             Units keep running when the daemon stops, crashes or restarts, and while the store is \
             unreachable. The exception is a unit with Exclusive=yes, which is stopped if its lock \
-            is not renewed for 9 seconds.
+            is not renewed for 9 seconds. While the daemon stays down, martlet-stand-in.service stops \
+            the units that the leader moves to other machines.
 
             Exit codes: 0 after a clean shutdown, 1 on failure, 2 on a usage error.
             """,
@@ -53,9 +54,11 @@ struct MartletScheduler: DaemonCommand {
 
     @OptionGroup var flags: Flags
     @OptionGroup var daemon: DaemonFlags
+    @Flag(help: ArgumentHelp("Only stop the units that move away.", visibility: .private))
+    var standIn = false
 
     var configName: String { "scheduler" }
-    var metricsPort: UInt16? { 4405 }
+    var metricsPort: UInt16? { standIn ? nil : 4405 }
     static var manPage: RoffPage { SchedulerManPage.page }
 
     static func main() {
@@ -66,6 +69,7 @@ struct MartletScheduler: DaemonCommand {
     }
 
     func start(_ context: DaemonContext) throws -> any Service {
-        try SchedulerService(try Options(flags), context)
+        if standIn { return try StandInService(try Options(flags), context) }
+        return try SchedulerService(try Options(flags), context)
     }
 }

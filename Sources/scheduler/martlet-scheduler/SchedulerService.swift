@@ -104,7 +104,10 @@ final class SchedulerService: Service {
         copy.close()
         fleet?.close()
         agent?.close()
-        let finish: () -> Void = { [agent] in agent?.announceReboot(then: done) ?? done() }
+        let finish: () -> Void = { [agent] in
+            guard let agent else { return done() }
+            agent.announceReboot { agent.gates.close(then: done) }
+        }
         guard let dispatcher else { return finish() }
         dispatcher.close(then: finish)
     }

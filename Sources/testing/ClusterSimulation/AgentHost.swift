@@ -71,6 +71,7 @@ final class AgentHost {
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
         case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))
+        case .gate: break
         case .monitor(let unit, isUp: true, _?):
             monitored.insert(unit)
             reportHealth(of: unit)

@@ -12,6 +12,7 @@ internal import Problems
 internal import Wire
 
 package struct SupportBundleVerb: Verb {
+    package static let clusterCheck = ClusterCheck.Policy.note
     package static let examples = [
         Example("Collect what is needed to look into a problem", "martlet support-bundle"),
         Example("With the logs of a day", "martlet support-bundle bundle.tar --since 24h"),

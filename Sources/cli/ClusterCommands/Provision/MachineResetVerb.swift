@@ -24,7 +24,9 @@ package struct MachineResetVerb: Verb {
             more: """
                 Deletes the machine's store data, certificates and provisioning history, and the files and \
                 units that its cloud-config wrote. Users, SSH keys, container images and the data of \
-                applications stay. The next boot provisions it from its boot source as a new machine.
+                applications stay. The next boot provisions it from its boot source as a new machine. \
+                It joins the cluster that it has left, or waits for it. It founds or joins another only \
+                with --new-cluster, or with a cloud-config from another 'martlet cluster init'.
 
                 A named machine is also removed from the cluster; drain it first. With --local the \
                 cluster is not contacted: run 'martlet machine remove' afterwards.
@@ -42,12 +44,17 @@ package struct MachineResetVerb: Verb {
             "With --local, make a copy of another machine a new one with this name.",
             valueName: "name"))
     package var newName: String?
+    @Flag(help: "With --local, forget the cluster, so that an empty one can be founded.")
+    package var newCluster = false
     @Flag(help: "Go on even if it has the only copy of a volume.") package var force = false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        guard !newCluster || local && newName == nil else {
+            throw .usage("--new-cluster needs --local, and does not go with --new-name")
+        }
         if let machine, !local, !noReboot, newName == nil { return try reset(machine, session) }
         guard machine == nil, local else {
             throw .usage(
@@ -61,7 +68,8 @@ package struct MachineResetVerb: Verb {
         let provisioner = try withCommandError { () throws(Diagnostic) in
             try Provisioner(root: nil, on: session.loop)
         }
-        let outcome = provisioner.reset(reboots: !noReboot, newName: newName)
+        let outcome = provisioner.reset(
+            reboots: !noReboot, newName: newName, forgetsCluster: newCluster)
         if let error = outcome.diagnostics.first(where: { $0.kind == .error }) {
             throw .failed("cannot reset this machine: \(error.message)")
         }

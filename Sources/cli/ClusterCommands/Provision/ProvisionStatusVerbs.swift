@@ -39,7 +39,8 @@ package struct ProvisionStatusVerb: Verb {
             session.print(.array(all), or: table(all))
         }
         let hasFailed = all.contains {
-            $0["result"]?.text == "failed" || $0["join"]?["state"]?.text == "refused"
+            $0["result"]?.text == "failed"
+                || ["refused", "removed"].contains($0["join"]?["state"]?.text ?? "")
         }
         if hasFailed || daemons?.contains(where: { !$0.isRestarting }) == true {
             throw CommandError(.exited(1), "")

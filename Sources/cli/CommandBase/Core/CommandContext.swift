@@ -14,6 +14,9 @@ package final class CommandContext {
     private let environment: [String: String]
     /// The last word of the command's name.
     package var verbName = ""
+    package var clusterCheck = ClusterCheck.Policy.refuse
+    /// The check has failed, and the command goes on.
+    package private(set) var isClusterInDoubt = false
     private var cachedClient: Client?
     /// Those that `client` has authenticated with.
     package private(set) var usedCredentials: Client::Credentials?
@@ -42,7 +45,18 @@ package final class CommandContext {
         if let client = cachedClient { return client }
         let access = ClusterAccess(try hosts(), try keyring())
         usedCredentials = try credentials()
+        var cluster: UInt64 = 0
+        if usesConfiguredHosts, let config = try ClientConfig.find(globalOptions, environment),
+            let check = try ClusterCheck(config, access, self)
+        {
+            do throws(CommandError) { cluster = try check.cluster() } catch {
+                guard clusterCheck == .note else { throw error }
+                note(error.message)
+                isClusterInDoubt = true
+            }
+        }
         let client = access.client(on: loop, as: usedCredentials)
+        if clusterCheck == .refuse { client.firstCluster = cluster }
         cachedClient = client
         return client
     }

@@ -3,6 +3,7 @@ package import ArgumentParser
 /// A leaf of the command tree.
 package protocol Verb: ParsableCommand {
     static var examples: [Example] { get }
+    static var clusterCheck: ClusterCheck.Policy { get }
     var globalOptions: GlobalOptions { get }
     func perform(_ session: CommandContext) throws(CommandError)
 }
@@ -19,6 +20,8 @@ package struct Example: Equatable, Sendable {
 }
 
 extension Verb {
+    package static var clusterCheck: ClusterCheck.Policy { .refuse }
+
     /// A command's configuration: its name, a summary, optional details, and its examples.
     package static func entry(
         _ name: String, _ abstract: String, more: String = "", aliases: [String] = []

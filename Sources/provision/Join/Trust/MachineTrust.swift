@@ -128,3 +128,14 @@ package struct MachineTrust: Equatable, Sendable {
         return Array(json.line.utf8) + [0x0A]
     }
 }
+
+extension MachineTrust {
+    /// The name of the machine that asks, if its key is revoked.
+    package func removedMachine(in request: JoinStatusRequest) -> String? {
+        guard let role = MachineRole(ofUser: request.user) else { return nil }
+        let holder = Certificate.holderID(commonName: request.user, publicKey: request.publicKey)
+        let name = String(request.user.dropFirst(role.user("").count))
+        return Join.fault(inName: name) == nil && denyList.entries.contains(.holder(holder))
+            ? name : nil
+    }
+}

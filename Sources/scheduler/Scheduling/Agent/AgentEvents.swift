@@ -1,3 +1,4 @@
+package import Base
 package import Placement
 package import UnitFiles
 package import Wire
@@ -39,6 +40,8 @@ extension Agent {
         case image(ImageEffect)
         /// Starts or stops the health checks and the load samples of a unit.
         case monitor(String, isUp: Bool, HealthPolicy?)
+        /// Lets the unit send to the network until this time; nil removes the limit. See `FenceGate`.
+        case gate(String, until: Instant?)
         case admission(Admission)
         case log(LogLine)
     }

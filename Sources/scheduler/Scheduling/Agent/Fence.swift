@@ -9,6 +9,8 @@ internal import Wire
 /// that timer. So the unit has stopped here before another machine can acquire the claim:
 ///
 ///     renewal ── reply within 2 s ── timer, 9 s ── stop, SIGKILL 2 s later ── the lease expires
+///
+/// A frozen systemd stops nothing, so each renewal also extends the unit's `FenceGate`.
 struct Fence {
     typealias Effects = [Agent.Effect]
 
@@ -82,6 +84,7 @@ struct Fence {
     /// has fired or this process has restarted.
     mutating func release(_ unit: String, _ effects: inout Effects) {
         drop(unit, &effects)
+        effects.append(.gate(unit, until: nil))
         if isConnected { enqueue(.stop, FenceUnits.timer(of: unit), &effects) }
         guard unlocking.insert(unit).inserted else { return }
         // No timeout: other claims keep the lease alive, and with it this lock.
@@ -248,6 +251,7 @@ struct Fence {
     /// A fence service that has run stays active, and a timer cannot start it again until it has
     /// been stopped. So a new claim stops the service first.
     private mutating func arm(_ unit: String, renewed: Instant, _ effects: inout Effects) {
+        effects.append(.gate(unit, until: renewed + Limits.fenceGate))
         let job =
             claims[unit] == .locked
             ? enqueue(.stop, FenceUnits.service(of: unit), &effects)

@@ -29,13 +29,14 @@ package enum FenceUnits {
             RemainAfterElapse=no
 
             """
+        // Without its dependencies, the first stop does not wait for the connections to drain.
         let serviceText = """
             [Unit]
             Description=Stops %i, whose lock was not renewed
             [Service]
             Type=oneshot
             RemainAfterExit=yes
-            ExecStart=-/usr/bin/timeout \(Limits.fenceKill) \(control) stop %i
+            ExecStart=-/usr/bin/timeout \(Limits.fenceKill) \(control) stop --job-mode=ignore-dependencies %i
             ExecStart=-\(control) kill --signal=KILL %i
             ExecStart=-\(control) stop %i
 

@@ -13,6 +13,7 @@ final class AgentShell {
     var onAdmission: (Admission) -> Void = { _ in }
     let blobs: BlobStore
     let volumes: VolumeShell
+    let gates: GateShell
     private let client: Client
     private var options: Options
     private let log: Log
@@ -41,6 +42,8 @@ final class AgentShell {
         (self.client, self.options) = (client, options)
         self.log = log
         let loop = client.loop
+        gates = GateShell(on: loop, options, installer, saved: saved.map(\.name), log)
+        StandInService.prepare(options, installer, log)
         var record = options.record
         hasNetwork = UnitAddresses.subnet != nil
         record.hasNetwork = hasNetwork
@@ -132,6 +135,7 @@ final class AgentShell {
         case .image(let effect): images.perform(effect)
         case .file(let operation): runner.send(.file(operation, perform(operation)))
         case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
+        case .gate(let unit, let deadline): gates.set(unit, until: deadline)
         case .admission(let admission): setAdmission(admission)
         case .log(let line): log.write(line)
         }
@@ -197,8 +201,10 @@ final class AgentShell {
             healthChecker.update(unit, isUp: isUp, policy)
         }
         volumeSampler.stateChanged(of: unit)
+        gates.track(unit, group: nil)
         guard isUp, unit.hasSuffix(".service") else { return loadSampler.track(unit, group: nil) }
-        bus.controlGroup(of: unit) { [loadSampler, containerWatcher] in
+        bus.controlGroup(of: unit) { [loadSampler, containerWatcher, gates] in
+            gates.track(unit, group: $0)
             loadSampler.track(unit, group: $0)
             containerWatcher.set(group: $0, of: unit)
         }

@@ -11,7 +11,7 @@ struct UnitInstaller {
     let stateDirectory: String
     private let units: String
     /// The runtime directory for secrets and start markers; empty after a reboot.
-    private let runtimeDirectory: String
+    let runtimeDirectory: String
     /// systemd's directory of transient units.
     private let transient: String
     private let hostUnitDirectories: [String]
@@ -53,7 +53,7 @@ struct UnitInstaller {
     }
 
     func saveAssignment(_ name: String, _ order: Reconciler.DesiredUnit?) throws(SmallFile.Fault) {
-        try SmallFile.remove("\(runtimeDirectory)/taken/\(name)")
+        try forgetStart(name)
         guard let order else { return try SmallFile.remove("\(stateDirectory)/\(name)") }
         try SmallFile.replace("\(stateDirectory)/\(name)", Assignment(order).encoded, mode: 0o600)
     }
@@ -61,6 +61,10 @@ struct UnitInstaller {
     /// Records, until the next reboot, that systemd has accepted the unit's start job.
     func markStarted(_ name: String) throws(SmallFile.Fault) {
         try SmallFile.replace("\(runtimeDirectory)/taken/\(name)", [])
+    }
+
+    func forgetStart(_ name: String) throws(SmallFile.Fault) {
+        try SmallFile.remove("\(runtimeDirectory)/taken/\(name)")
     }
 
     func wasStarted(_ name: String) -> Bool {

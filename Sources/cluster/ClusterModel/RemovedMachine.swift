@@ -1,0 +1,10 @@
+/// The state of a machine that has learnt of its removal from the cluster. Only a reset ends it.
+package enum RemovedMachine {
+    /// While this file exists, systemd starts neither the store, the scheduler nor the ingress.
+    package static let marker = "/var/lib/martlet/provision/removed"
+
+    package static let notice =
+        "this machine was removed from the cluster, and runs none of its units. Its volumes are "
+        + "still in /var/lib/containers/storage/volumes, and its units' state directories in "
+        + "/var/lib. To join again, run 'martlet machine reset --local'"
+}
