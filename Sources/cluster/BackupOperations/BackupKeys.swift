@@ -34,9 +34,11 @@ struct BackupKeys {
     init(_ caKeys: [CAKey], _ session: any BackupSession) throws {
         let pair = try session.readKey(SystemKeys.backupPasswords, "read the backups' passwords")
         self.caKeys = caKeys
-        stored = String(decoding: pair?.value ?? [], as: UTF8.self).split(separator: "\n")
-            .map { $0.split(separator: " ") }.filter { $0.count == 2 }
-            .map { (String($0[0]), String($0[1])) }
+        let text = String(decoding: pair?.value ?? [], as: UTF8.self)
+        stored = text.split(separator: "\n").compactMap { line in
+            let words: [Substring] = line.split(separator: " ")
+            return words.count == 2 ? (String(words[0]), String(words[1])) : nil
+        }
     }
 
     /// Newest first.

@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import EventLoop
 internal import Glibc
 
