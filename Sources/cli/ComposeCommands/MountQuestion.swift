@@ -1,4 +1,4 @@
-package import ArgumentParser
+internal import ArgumentParser
 internal import Base
 internal import CommandBase
 internal import Compose
