@@ -171,7 +171,8 @@ let package = Package(
         library("host/UnitFiles", ["Containers", "Base"]),
         library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
         library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
-        library("host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "CExpat", "CTLS", "Base"]),
+        library(
+            "host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "TLS", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(

@@ -11,17 +11,14 @@ final class BucketStore: ObjectStore {
         "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
     private let location: BucketLocation
-    private let client: SigningClient
+    private let client: TransferClient
     private var retries = BucketRetries(
         generator: SeededGenerator(seed: Loop.seed(), name: "bucket"))
 
     init(_ location: BucketLocation) {
         self.location = location
-        var settings = SigningClient.Settings(
-            service: "s3", region: location.region, keyID: location.keyID, secret: location.secret,
-            timeout: Limits.timeout)
-        settings.authorityPEM = location.authorityPEM.map { Array($0.utf8) }
-        client = SigningClient(settings)
+        client = TransferClient(
+            timeout: Limits.timeout, authorityPEM: location.authorityPEM.map { Array($0.utf8) })
     }
 
     func list(prefix: String) throws(StorageFailure) -> [StoredObject] {
@@ -83,7 +80,7 @@ final class BucketStore: ObjectStore {
             return try send(
                 .put(file: file.raw, size: digest.size), location.url(of: name),
                 sha256: Hex.text(digest.bytes),
-                headers: ["content-md5: \(Base64.encode(md5.bytes))"])
+                md5: Base64.encode(md5.bytes))
         }
     }
 
@@ -107,12 +104,12 @@ final class BucketStore: ObjectStore {
 
     /// Throws a failure that another attempt would have too.
     private func send(
-        _ method: SigningClient.Method, _ url: String, sha256: String = emptySHA256,
-        headers: [String] = [], receive: ([UInt8]) -> Bool = { _ in true }
+        _ method: TransferClient.Method, _ url: String, sha256: String = emptySHA256,
+        md5: String? = nil, receive: ([UInt8]) -> Bool = { _ in true }
     ) throws(StorageFailure) -> Attempt {
-        let token = location.sessionToken.map { ["x-amz-security-token: \($0)"] } ?? []
-        let headers = headers + ["x-amz-content-sha256: \(sha256)"] + token
-        do throws(SigningClient.Failure) {
+        let headers = BucketRequest(method: method.name, url: url, sha256: sha256, md5: md5)
+            .headers(for: location, at: Loop.wallClock)
+        do throws(TransferClient.Failure) {
             try client.send(method, url, headers: headers, receive: receive)
             return .succeeded
         } catch {

@@ -1,32 +1,22 @@
 package import Base
 internal import CCurl
 
-/// An HTTP(S) client whose requests libcurl signs with AWS Signature Version 4.
+/// An HTTP(S) client that gets, puts and deletes files.
 ///
 /// Its calls block. It verifies TLS, keeps its connection, follows no redirects and uses `ProxySettings`.
-@safe package final class SigningClient {
-    package struct Settings: Sendable {
-        package var service: String
-        package var region: String
-        package var keyID: String
-        package var secret: String
-        /// How long connecting may take, and how long a transfer may stall.
-        package var timeout: Instant.Span
-        /// Nil for the system's CAs.
-        package var authorityPEM: [UInt8]?
-
-        package init(
-            service: String, region: String, keyID: String, secret: String, timeout: Instant.Span
-        ) {
-            (self.service, self.region, self.timeout) = (service, region, timeout)
-            (self.keyID, self.secret) = (keyID, secret)
-        }
-    }
-
+@safe package final class TransferClient {
     package enum Method: Sendable {
         case get, delete
         /// Sends the next `size` bytes of an open file.
         case put(file: Int32, size: Int)
+
+        package var name: String {
+            switch self {
+            case .get: "GET"
+            case .delete: "DELETE"
+            case .put: "PUT"
+            }
+        }
     }
 
     package enum Failure: Error, Equatable, Sendable {
@@ -38,32 +28,25 @@ internal import CCurl
     }
 
     private let easy: UnsafeMutableRawPointer?
-    private let isReady: Bool
     private var receiver: (([UInt8]) -> Bool)?
     private var refusal: [UInt8] = []
 
-    package init(_ settings: Settings) {
-        let seconds = max(1, Int(settings.timeout.nanoseconds / 1_000_000_000))
+    /// `timeout` is how long connecting may take, and how long a transfer may stall. Without
+    /// `authorityPEM`, the system's CAs are trusted.
+    package init(timeout: Instant.Span, authorityPEM: [UInt8]?) {
+        let seconds = max(1, Int(timeout.nanoseconds / 1_000_000_000))
         unsafe easy = ccurl_session("martlet", seconds)
-        let scope = "aws:amz:\(settings.region):\(settings.service)"
-        if let easy = unsafe easy {
-            isReady = unsafe ccurl_session_sign(easy, scope, settings.keyID, settings.secret)
-        } else {
-            isReady = false
-        }
-        guard isReady, let pem = settings.authorityPEM else { return }
+        guard unsafe easy != nil, let pem = authorityPEM else { return }
         unsafe ccurl_session_pem(easy, CURLOPT_CAINFO_BLOB, pem, pem.count)
     }
 
     deinit { unsafe ccurl_session_close(easy) }
 
     /// Passes the body of a 2xx response to `receive`. Each header is `Name: value`.
-    ///
-    /// Older releases of libcurl sign the query as it is, so the caller sorts and encodes it.
     package func send(
         _ method: Method, _ url: String, headers: [String], receive: ([UInt8]) -> Bool
     ) throws(Failure) {
-        guard isReady else {
+        guard unsafe easy != nil else {
             throw .failed("cannot load libcurl; check that 'libcurl4' is installed")
         }
         try withoutActuallyEscaping(receive) {
@@ -110,6 +93,6 @@ private func receiveBody(
     _ client: UnsafeMutableRawPointer?
 ) -> Int {
     let piece = unsafe Array(UnsafeRawBufferPointer(start: bytes, count: size * count))
-    let owner = unsafe Unmanaged<SigningClient>.fromOpaque(client!).takeUnretainedValue()
+    let owner = unsafe Unmanaged<TransferClient>.fromOpaque(client!).takeUnretainedValue()
     return owner.take(piece) ? piece.count : 0
 }
