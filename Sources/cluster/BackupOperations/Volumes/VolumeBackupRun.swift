@@ -116,6 +116,7 @@ package struct VolumeBackupRun {
         guard isForced || request.isReadyForBackup else { return }
         status.attempted = schedule.now
         try request.checkOnline("read")
+        if let obstacle = group.copyObstacle(view.machines) { throw BackupFailure(obstacle) }
         let name = BackupName(
             schedule, revision: (kept.map(\.revision).max() ?? 0) + 1,
             of: BackupName.snapshotPrefix + group.data.backupLabel)
