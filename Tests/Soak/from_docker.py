@@ -69,7 +69,7 @@ def setup():
 def test_the_steps_of_the_manual_keep_every_row():
     before = sql("docker compose", SUMMARY)
     assert before.startswith("50000|")
-    for step in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "from-docker.md").read_text(), re.S):
+    for step in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "from-docker.md").read_text(), re.DOTALL):
         print(step, host(f"exec 2>&1; {step}"), flush=True)
     assert sql("martlet compose", SUMMARY) == before
     assert host("martlet compose exec -T db cat /uploads/a </dev/null") == "picture"
