@@ -1,4 +1,4 @@
-package import BackupOperations
+internal import BackupOperations
 internal import Base
 internal import Client
 internal import ClusterModel
