@@ -89,6 +89,16 @@ def test_mistakes_change_nothing():
     assert cluster_id() == before
 
 
+def test_the_cli_refuses_another_founding():
+    cluster, file = cluster_id(), DIRECTORY / "config.cluster-id"
+    file.write_text(file.read_text().replace(cluster, "1" * 16))
+    errors = martlet("unit", "list", code=None).stderr
+    file.unlink()
+    assert "founded separately" in errors, errors
+    martlet("unit", "list")
+    assert cluster in file.read_text()
+
+
 def test_two_members_are_lost_and_the_command_is_interrupted():
     running = process()
     martlet("store", "put", "kept", "yes")

@@ -203,6 +203,20 @@ def test_an_exclusive_unit_ends_where_the_store_is_out_of_reach():
     destroy("only.service", "any.service")
 
 
+def test_an_exclusive_unit_has_a_gate_and_a_stopped_scheduler_a_stand_in():
+    begin()
+    write("n1", "/srv/units/gated.service", EXCLUSIVE)
+    wishes("n1", "unit", "start", "gated.service")
+    home, = where("gated.service")
+    until("its gate is open", lambda: "ip timeout" in node(home, "nft", "list", "ruleset").stdout)
+    node(home, "systemctl", "stop", "martlet-scheduler.service")
+    wishes("n1", "unit", "destroy", "--yes", "--no-block", "gated.service")
+    until("the stand-in stops it", lambda: "stopping 'gated.service'" in node(
+        home, "journalctl", "-u", "martlet-stand-in").stdout and not where("gated.service"))
+    begin()
+    until("its gate is gone", lambda: "martlet-fence" not in node(home, "nft", "list", "tables").stdout)
+
+
 def test_a_secret_is_for_its_unit_alone():
     begin()
     write("n1", "/srv/units/told.service", TOLD)

@@ -55,6 +55,8 @@ package struct ClusterRecoverVerb: Verb {
         guard backup != nil || !overwrite else { throw .usage("--overwrite needs --backup") }
         let session = try context(given)
         defer { if session !== given { session.close() } }
+        // The store's ID changes while this command runs.
+        session.clusterCheck = .note
         let client = try RecoveryClient(session)
         let source = try backup.map { (what) throws(CommandError) in
             guard let dir else {
