@@ -89,7 +89,8 @@ def test_the_old_folder_never_overwrites_the_live_database():
     sql("docker compose", "delete from orders")
     host("docker compose stop")
     assert "may be a database" in host("! martlet compose up --no-build --yes 2>&1")
-    host("martlet compose up --no-build --on-conflict keep; martlet unit restart shop:db; martlet compose up --no-build")
+    host("martlet compose up --no-build --on-conflict keep; martlet unit restart shop:db")
+    host("martlet compose up --no-build")
     assert sql("martlet compose", SUMMARY) == live
 
 
