@@ -1,69 +1,66 @@
-import Base
 import ClusterSimulation
-import Foundation
 import Testing
 
+/// The soak's simulation stage runs every step of every combination.
 @Suite struct VolumeTransferTests {
     typealias Transfer = ClusterSimulation.Transfer
 
-    /// The soak also kills only the scheduler at each step, and tries more seeds.
-    private let isSoak = ProcessInfo.processInfo.environment["MARTLET_SOAK"] != nil
-
-    @discardableResult
-    private func run(_ transfer: Transfer, seed: UInt64, seconds: UInt64, without: [String])
-        -> ClusterSimulation.Counters
-    {
-        var options = ClusterSimulation.Options(seed: seed)
-        (options.machines, options.transfer, options.duration, options.without) = (
-            5, transfer, .seconds(seconds), without
-        )
-        var lines: [String] = []
-        options.trace = { lines.append($0) }
-        let report = ClusterSimulation.run(options)
-        #expect(
-            report.violation == nil,
-            "\(transfer), seed \(seed):\n\(lines.suffix(60).joined(separator: "\n"))")
-        return report.counters
+    private func run(_ transfers: [Transfer], seed: UInt64 = 1) -> ClusterSimulation.Counters {
+        var (options, total) = (ClusterSimulation.Options(seed: seed), ClusterSimulation.Counters())
+        for transfer in transfers {
+            options.transfer = transfer
+            ClusterSimulation.runEachStep(options) { options, report in
+                #expect(report.violation == nil, "replay: \(options.line)")
+                total += report.counters
+            }
+        }
+        return total
     }
 
-    @Test(
-        arguments: [Transfer.Kind.move, .reboot, .promotion, .automaticPromotion],
-        Transfer.Victim.allCases)
-    func aCrashAtAnyStepLeavesOneWriterWithAllItsData(
-        _ kind: Transfer.Kind, _ victim: Transfer.Victim
-    ) {
-        let seconds: UInt64 = kind == .automaticPromotion ? 100 : kind == .promotion ? 45 : 25
-        for losesPower in isSoak ? [true, false] : [true] {
-            let unreached = (1...200).first { step in
-                let transfer = Transfer(kind, crashing: victim, at: step, losesPower: losesPower)
-                let counters = run(
-                    transfer, seed: UInt64(step), seconds: seconds,
-                    without: ClusterSimulation.faults)
-                // A promotion is given up if the source returns, and a switch if the standby is away.
-                if kind == .move || counters.faults == 0 {
-                    #expect(counters.handovers == 1, "\(transfer)")
-                }
-                return counters.faults == 0
-            }
-            #expect(unreached ?? 0 > 10)
-        }
+    /// Every fifth combination gives each operation every phase, and every fault on every machine.
+    @Test(arguments: [
+        ("move", 8), ("switchover", 8), ("promotion", 5), ("automaticPromotion", 5),
+        ("goingBack", 5),
+    ])
+    func eachFaultLeavesOneWriterOnTheNewestCopy(_ operation: String, phases: Int) {
+        let all = Transfer.matching("\(operation),0")
+        let sample = stride(from: 0, to: all.count, by: 5).map { all[$0] }
+        let words = sample.map { $0.description.split(separator: ",") }
+        #expect(Set(words.map { $0[1] }).count == phases)
+        #expect(Set(words.map { $0[2...3] }).count == 9 * 3)
+        let counters = run(sample)
+        #expect(counters.handoverFaults == sample.count)
+        #expect(counters.restores >= 6 && counters.removals >= 6)
+    }
+
+    @Test func aPhaseIsInterruptedAtEachOfItsSteps() {
+        let counters = run(Transfer.matching("move,installing,power,target"))
+        #expect(counters.handoverFaults > 3 && counters.handovers == counters.handoverFaults)
+    }
+
+    /// The one loss is that of the promotion itself.
+    @Test(arguments: ["restore,source", "restore,target", "suspend,source", "slowReboot,target"])
+    func aPromotionIsNotUndone(by fault: String) {
+        let counters = run(Transfer.matching("automaticPromotion,done,\(fault),0"))
+        #expect(counters.losses == 1 && counters.suggestedCommands == 0)
     }
 
     @Test func operationsSurviveAllFaultsAtOnce() {
-        let seeds =
-            UInt64(isSoak ? 300 : 8)
-        let handovers = (1...seeds).map {
-            run(Transfer(.random), seed: $0, seconds: 200, without: ["restore"]).handovers
-        }
-        #expect(handovers.reduce(0, +) > seeds)
+        var total = ClusterSimulation.Counters()
+        for seed in UInt64(1)...4 { total += run(Transfer.matching("random"), seed: seed) }
+        #expect(total.handovers > 4 && total.restores > 0)
     }
 
-    @Test func aMoveWithoutItsLastPassIsFound() {
-        var (options, transfer) = (ClusterSimulation.Options(seed: 1), Transfer(.move))
-        transfer.skipsLastPass = true
-        (options.machines, options.transfer, options.without) = (
-            5, transfer, ClusterSimulation.faults
-        )
-        #expect("\(ClusterSimulation.run(options))".contains("stale or empty copy"))
+    @Test(arguments: [
+        (Transfer.Bug.noLastPass, "move,done,kill,leader,0", "stale or empty copy"),
+        (.trustedBackup, "automaticPromotion,done,restore,target,0", "stale or empty copy"),
+        (.noGate, "automaticPromotion,done,suspend,source,0", "two writers"),
+        (.noRebootNotice, "move,done,slowReboot,target,0", "loses writes"),
+    ])
+    func aPlantedBugIsFound(_ bug: Transfer.Bug, words: String, finding: String) {
+        var options = ClusterSimulation.Options(seed: 1)
+        options.transfer = Transfer.matching(words).first
+        options.transfer?.bug = bug
+        #expect("\(ClusterSimulation.run(options))".contains(finding))
     }
 }

@@ -16,6 +16,7 @@ final class AgentHost {
     /// The units whose checks the agent has asked for.
     private var monitored: Set<String> = []
 
+    var hasFollowers: Bool { driver.core.hasFollowers }
     private var node: Node { process.node }
     private var world: World { process.world }
 
@@ -71,7 +72,8 @@ final class AgentHost {
         case .bus(let effect): bus.perform(effect)
         case .file(let operation): driver.send(.file(operation, .done(perform(operation))))
         case .image(.pull(_, let unit)): driver.send(.image(.pulled(for: unit, digest: nil)))
-        case .gate: break
+        case .gate(let unit, let end):
+            if world.transfer?.plan.bug != .noGate { node.gates[unit] = end }
         case .monitor(let unit, isUp: true, _?):
             monitored.insert(unit)
             reportHealth(of: unit)

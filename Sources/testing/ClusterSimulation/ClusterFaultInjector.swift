@@ -69,6 +69,7 @@ final class ClusterFaultInjector {
             node.hasBusErrors = false
             node.lag = .zero
             node.error = 0
+            node.thaw()
             node.powerOn()
             node.startDaemon()
         }
@@ -167,14 +168,14 @@ final class ClusterFaultInjector {
 
     /// The store stays down until the fence timers have fired, as the manual asks of clusters with
     /// exclusive units: a scheduler that starts later cannot know that locks were lost.
-    private func restore(_ backup: SimulatedStore) {
-        guard !world.isHealed, !isRestoring, world.database?.hasChangedHands(since: backup) != true
-        else { return }
+    func restore(_ backup: SimulatedStore, then: @escaping () -> Void = {}) {
+        guard !world.isHealed, !isRestoring else { return then() }
         world.note("store stopped for a restore")
         isRestoring = true
         world.store.becomeUnavailable(at: world.now)
         let pause = world.store.hasLocks ? Limits.restoreWithLocks : .zero
         world.after(pause + generator.around(.seconds(2))) { [self] in
+            defer { then() }
             isRestoring = false
             guard !world.isHealed else { return }
             world.note("store restored to revision \(backup.revision)")
@@ -182,6 +183,7 @@ final class ClusterFaultInjector {
             world.volumes.willRestore(backup)
             world.application?.starts.willRestore(backup)
             world.store.restore(backup)
+            world.transfer?.didRestore()
             openStore()
         }
     }

@@ -14,7 +14,8 @@
 /// - `SimulatedVolumes` gives units data in every second run, abandons volumes and replaces disks.
 /// - `TransferTrial` moves and promotes one volume instead, with `VolumeController` and `VolumeWorker`.
 /// - `ApplicationTrial` deploys a Compose project instead, and overlaps all operations on it.
-///   `LeaderHost` runs `LeaderLoop` for both trials.
+///   `LeaderHost` runs `LeaderLoop` for both trials. In both, `HandoverFaults` strikes at the steps of
+///   moves and promotions, and `SimulatedDatabase` judges by the true history of writes.
 /// - `LeaderView` checks each decision against what the leader knew, with `DisruptionChecker` for the
 ///   disruption budget. `InvariantChecker` checks the actual state of all machines.
 /// - `LargeCluster` is a benchmark of `Placement` alone, for 10,000 machines.
@@ -55,7 +56,8 @@ package struct ClusterSimulation {
 
         /// The one line that runs this world again.
         package var line: String {
-            let mode = hasApplication ? "application" : "scheduler"
+            let mode =
+                transfer.map { "transfer \($0)" } ?? (hasApplication ? "application" : "scheduler")
             var line = "swift run -c release martlet-simulate --\(mode) --seed \(seed)"
             if let machines { line += " --machines \(machines)" }
             if let duration { line += " --ticks \(duration.nanoseconds / 1_000_000)" }
@@ -77,7 +79,10 @@ package struct ClusterSimulation {
     }
 
     package static let machines = Limits.machines
-    package static let faults = ClusterFault.allCases.map { "\($0)" }
+    package static let faults = {
+        let general = ClusterFault.allCases.map { "\($0)" }
+        return general + HandoverFault.allCases.map { "\($0)" }.filter { !general.contains($0) }
+    }()
     package static let actions = OperatorAction.allCases.map { "\($0)" }
 
     package static func run(_ options: Options) -> Report {
@@ -114,7 +119,8 @@ package struct ClusterSimulation {
                 $0.duration = .milliseconds((now - min(now, whole / part)) / 1_000_000)
             }) {}
         }
-        while attempt({ $0.machines = max(1, Scenario($0).machines - 1) }) {}
+        while attempt({ $0.machines = max($0.transfer == nil ? 1 : 3, Scenario($0).machines - 1) })
+        {}
         return report
     }
 }

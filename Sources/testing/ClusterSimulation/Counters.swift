@@ -17,6 +17,14 @@ extension ClusterSimulation {
         package var startsWithData = 0
         package var abandonments = 0
         package var handovers = 0
+        /// The faults at a step of a move or a promotion.
+        package var handoverFaults = 0
+        /// The machines that were removed or reset.
+        package var removals = 0
+        /// The starts on a copy that lacks acknowledged writes.
+        package var losses = 0
+        /// The commands of `martlet health` that the operator had to run.
+        package var suggestedCommands = 0
         /// The deployments and rollouts that were completed, and those of both that were rolled back.
         package var deployments = 0
         package var rollouts = 0
@@ -36,6 +44,7 @@ extension ClusterSimulation {
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
                 \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings,
+                \.handoverFaults, \.removals, \.losses, \.suggestedCommands,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

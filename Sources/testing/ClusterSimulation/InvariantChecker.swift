@@ -17,6 +17,7 @@ struct InvariantChecker {
         // partitioned machine.
         let places = world.nodes.filter {
             $0.systemd.units[name]?.running?.contains("Exclusive=yes") == true
+                && !$0.isSilenced(name)
         }.map(\.name)
         if places.count > 1 { world.fail("exclusive '\(name)' runs on \(places)") }
     }

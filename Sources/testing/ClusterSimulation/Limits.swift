@@ -26,7 +26,20 @@ enum Limits {
     static let queuePoll = Instant.Span.milliseconds(250)
     /// The downtime that the manual asks for when a cluster with exclusive units is restored.
     static let restoreWithLocks = Instant.Span.seconds(15)
+    static let standIn = Instant.Span.seconds(3)
     static let failedProbe = Instant.Span.milliseconds(750)
+
+    // MARK: Moves and promotions
+
+    /// Where faults are drawn, one in so many phases gets one.
+    static let phasesPerFault: UInt64 = 8
+    /// For so long after its end, changes count as steps of an operation.
+    static let cleanUp = Instant.Span.seconds(8)
+    /// After a thaw, the fence stops a unit whose lock has run out within this time.
+    static let thaw = Instant.Span.seconds(3)
+    static let removalPoll = Instant.Span.seconds(2)
+    /// How long the database is down after the faults until the operator looks at the problems.
+    static let operatorPatience = Instant.Span.seconds(40)
 
     // MARK: Runs with an application
 

@@ -13,6 +13,7 @@ final class Node {
     var record: MachineRecord
     private(set) var systemd: SimulatedSystemd!
     private(set) var daemon: SimulatedDaemon?
+    private(set) var standIn: Process?
     /// What the daemon keeps for itself; it outlives both.
     var notes: [String: Assignment] = [:]
     var savedCluster: Int?
@@ -31,6 +32,14 @@ final class Node {
     var lag = Instant.Span(nanoseconds: 0)
     /// Seconds that its clock on the wall is ahead of the time.
     var error = 0
+    var membership = Membership.member
+    /// The store that it could tell of the reboot for which it is down.
+    var rebootsIn: Int?
+    /// By unit, the time of its own clock after which the kernel drops what the unit sends.
+    var gates: [String: Instant] = [:]
+    /// What waits for its thaw; nil unless it is frozen.
+    private var postponed: [() -> Void]?
+    private var thawedAt: Moment?
 
     init(_ world: World, _ number: Int, _ generator: inout SeededGenerator) {
         self.world = world
@@ -50,7 +59,8 @@ final class Node {
     }
 
     var zone: Int { number % 3 }
-    var isConnected: Bool { hasPower && !isCutOff && !isMemberDown }
+    var isConnected: Bool { hasPower && isReachable && !isMemberDown }
+    var isReachable: Bool { !isCutOff && !isFrozen && membership == .member }
     var host: ApplicationHost? { world.application?.host(self) }
 
     /// Seconds since 1970, as it has them.
@@ -61,23 +71,25 @@ final class Node {
         guard let process = other.daemon?.process, process.standsUntil <= world.now else {
             return false
         }
-        return other === self || (!isCutOff && !other.isCutOff)
+        return other === self || (isReachable && other.isReachable)
     }
 
     func powerOn() {
         guard !hasPower else { return }
         world.note("\(name): power on")
-        hasPower = true
+        (hasPower, rebootsIn) = (true, nil)
         record.boot = "\(world.now.nanoseconds)"
         startDaemon()
         host?.powerOn()
+        if membership == .revoked { askAboutRemoval() }
     }
 
     func powerOff() {
         guard hasPower else { return }
         world.note("\(name): power off")
-        hasPower = false
+        (hasPower, gates, postponed, thawedAt) = (false, [:], nil, nil)
         killDaemon()
+        standIn.take()?.end()
         host?.powerOff()
         systemd.powerOff()
     }
@@ -109,8 +121,9 @@ final class Node {
     }
 
     func startDaemon() {
-        guard hasPower, daemon == nil else { return }
+        guard hasPower, daemon == nil, !isFrozen, membership != .left else { return }
         world.note("\(name): scheduler starts")
+        standIn.take()?.end()
         daemon = SimulatedDaemon(self)
     }
 
@@ -121,5 +134,42 @@ final class Node {
         daemon.process.end()
         systemd.onUnit = nil
         self.daemon = nil
+        if hasPower, !world.scenario.hasUsers { standIn = startStandIn() }
+    }
+
+    // MARK: Freezing
+
+    var isFrozen: Bool { postponed != nil }
+
+    /// Its clocks run on.
+    func freeze() {
+        guard hasPower, !isFrozen else { return }
+        world.note("\(name): frozen")
+        postponed = []
+    }
+
+    /// The database answers the requests that have queued up before any timer fires.
+    func thaw() {
+        guard let events = postponed.take() else { return }
+        world.note("\(name): thawed")
+        thawedAt = world.now
+        if world.database.runs(on: self) { world.database.write(on: self) }
+        for event in events { after(.zero, event) }
+    }
+
+    /// The event waits while the machine is frozen.
+    func after(_ span: Instant.Span, _ event: @escaping () -> Void) {
+        world.after(span) { [unowned self] in
+            if isFrozen { postponed?.append(event) } else { event() }
+        }
+    }
+
+    func isGateOpen(_ unit: String) -> Bool {
+        Instant(nanoseconds: world.now.nanoseconds) + age <= gates[unit] ?? .never
+    }
+
+    /// The unit cannot answer: it is frozen, or has just thawed behind a closed gate.
+    func isSilenced(_ unit: String) -> Bool {
+        isFrozen || thawedAt.map { world.now.since($0) <= Limits.thaw && !isGateOpen(unit) } == true
     }
 }

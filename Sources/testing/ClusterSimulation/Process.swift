@@ -45,6 +45,7 @@ final class Process {
 
     private func wake(_ event: @escaping () -> Void) {
         guard !isOver else { return }
+        guard !node.isFrozen else { return node.after(.zero) { [self] in wake(event) } }
         guard world.now >= standsUntil else {
             return world.at(standsUntil) { [self] in wake(event) }
         }
@@ -135,7 +136,7 @@ final class OrderedChannel {
         let arrive = { [self] in
             if !isCut, !process.isOver { waiting.removeFirst()() }
         }
-        isOutgoing ? process.world.after(span, arrive) : process.after(span, arrive)
+        isOutgoing ? process.node.after(span, arrive) : process.after(span, arrive)
     }
 }
 
@@ -164,7 +165,7 @@ extension World {
     /// Whether a message between this machine and the store does not arrive.
     func isLost(_ node: Node) -> Bool {
         let isUnlucky = !isHealed && network.happens(perMillion: scenario.loss)
-        return isUnlucky || node.isCutOff || node.isMemberDown || store.unavailableSince != nil
+        return isUnlucky || !node.isReachable || node.isMemberDown || store.unavailableSince != nil
     }
 
     func isRepeated() -> Bool { !isHealed && network.happens(perMillion: scenario.repetition) }

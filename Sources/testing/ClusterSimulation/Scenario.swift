@@ -54,8 +54,20 @@ struct Scenario {
         injectedBug = options.injectedBug
         hasUsers = options.transfer == nil && !options.hasApplication
         if options.hasApplication { adaptToApplication(options, &generator) }
+        if let transfer = options.transfer { adapt(to: transfer) }
         machines = options.machines ?? machines
         duration = options.duration ?? duration
+    }
+
+    /// A planned fault is the only one, and its end is the end of the faults.
+    private mutating func adapt(to transfer: ClusterSimulation.Transfer) {
+        (machines, duration) = (5, .seconds(200))
+        if transfer.kind == .random || [.remove, .reset].contains(transfer.fault) {
+            controllers.append(.notifications)
+        }
+        guard transfer.kind != .random else { return }
+        (machines, duration, loss, repetition, failure) = (4, .seconds(400), 0, 0, 0)
+        faultIntervals = faultIntervals.map { _ in nil }
     }
 
     /// Operations take minutes, so faults are rarer. Clocks are right, and only defects fail a start.

@@ -16,6 +16,24 @@ final class SimulatedDaemon {
     }
 }
 
+extension Node {
+    /// Runs `StandIn`, which systemd starts when the scheduler stays away.
+    func startStandIn() -> Process {
+        let process = Process(self)
+        process.after(Limits.standIn) { [unowned self] in
+            guard membership != .left else { return }
+            var core = StandIn(machine: name, saved: notes.keys.sorted())
+            _ = SimulatedReplica(process, core.prefix) { [unowned self] update in
+                for unit in core.unitsToStop(after: update) {
+                    systemd.taken.remove(unit)
+                    systemd.stop(unit)
+                }
+            }
+        }
+        return process
+    }
+}
+
 extension Process {
     /// Runs a core with this process's clocks. `afterTick` is sent after each of its ticks.
     func drive<Machine: Core>(

@@ -58,7 +58,7 @@ final class SimulatedFenceTimers {
     {
         let generation = generations[name, default: 0]
         generations[name] = generation
-        node.world.after(.seconds(seconds)) { [self] in
+        node.after(.seconds(seconds)) { [self] in
             if generations[name] == generation { event() }
         }
     }

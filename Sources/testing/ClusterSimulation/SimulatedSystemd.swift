@@ -129,7 +129,9 @@ final class SimulatedSystemd {
         let isUnlucky = { [world] in
             !world.isHealed && world.systemd.happens(perMillion: world.scenario.failure)
         }
-        guard let text = units[name]!.text, !UnitBehavior(text).lacksDependency, !isUnlucky() else {
+        guard let text = units[name]!.text, !UnitBehavior(text).lacksDependency, !isUnlucky(),
+            world.database?.isRefused(name, on: node) != true
+        else {
             set(name, "inactive", "dead")
             return finishJob(name, "a dependency failed")
         }
@@ -259,7 +261,7 @@ final class SimulatedSystemd {
     private func later(_ name: String, _ span: Instant.Span, _ event: @escaping () -> Void) {
         changes += 1
         units[name]!.change = changes
-        world.after(span) { [self, changes] in if units[name]?.change == changes { event() } }
+        node.after(span) { [self, changes] in if units[name]?.change == changes { event() } }
     }
 
     private func set(_ name: String, _ active: String, _ sub: String) {

@@ -39,7 +39,8 @@ final class SimulatedUsers {
     /// Reboots the machines that are allowed to, and releases their locks afterwards.
     private func rebootMachines() {
         world.after(.seconds(1)) { [unowned self] in
-            for node in world.nodes where node.hasPower && world.store.unavailableSince == nil {
+            for node in world.nodes
+            where node.hasPower && !node.isFrozen && world.store.unavailableSince == nil {
                 let key = SystemKeys.reboots + Array(node.name.utf8)
                 let record: RebootRecord? = LeaderView.read(world.store[key])
                 if record?.calledOff.isEmpty == false { write(.delete(key)) }

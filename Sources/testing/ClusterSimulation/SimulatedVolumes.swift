@@ -75,7 +75,7 @@ final class SimulatedVolumes {
 
     /// Called when systemd starts a unit's process.
     func willRun(_ unit: String, _ text: String, on node: Node) {
-        world.transfer?.write(on: node)
+        if world.transfer != nil { world.database.open(on: node) }
         guard isEnabled, let name = try? UnitName(unit), let spec = world.unitSpec(text, of: name)
         else { return }
         let volumes = spec.volumes.map { $0.resolved(for: name) }

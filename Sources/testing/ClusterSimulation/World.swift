@@ -25,6 +25,8 @@ final class World {
     private(set) var application: ApplicationTrial?
     /// That of either trial.
     private(set) var database: SimulatedDatabase!
+    private(set) var handoverFaults: HandoverFaults?
+    private(set) lazy var volumeOperator = VolumeOperator(self)
     /// How many of the store's changes have been passed on, and from which cluster.
     private var announced = (changes: 0, cluster: 0)
     let checker = InvariantChecker()
@@ -36,6 +38,11 @@ final class World {
     private var unitNames: [String: UnitName] = [:]
 
     init(_ options: ClusterSimulation.Options) {
+        var options = options
+        // Each combination has timings of its own, which are the same for all of its steps.
+        if let words = options.transfer?.words {
+            options.seed ^= Hash64.of(Array(words.joined().utf8))
+        }
         let seed = options.seed
         scenario = Scenario(options)
         schedule = Schedule(generator: SeededGenerator(seed: seed, name: "cluster.ties"))
@@ -55,6 +62,7 @@ final class World {
         }
         if options.hasApplication { application = ApplicationTrial(self, options) }
         database = application?.makeDatabase() ?? transfer?.makeDatabase()
+        if database != nil { handoverFaults = HandoverFaults(self, options) }
     }
 
     func run() {
@@ -74,6 +82,7 @@ final class World {
         }
         for node in nodes { node.killDaemon() }
         for node in nodes {
+            node.standIn?.end()
             node.host?.stopDiscovery()
             node.systemd.dropJobs()
         }
@@ -98,12 +107,12 @@ final class World {
         let changes = store.changes[old.changes...]
         for change in changes {
             database?.observe(change)
-            transfer?.observe(change)
+            handoverFaults?.observe(change)
         }
         old.cluster == store.cluster ? application?.observe(changes) : application?.didRestore()
         let groups = old.cluster == store.cluster ? changes.reduce(0) { $0 | $1.key.group } : .max
         for node in nodes {
-            for replica in node.daemon?.process.replicas ?? [] {
+            for replica in (node.daemon?.process ?? node.standIn)?.replicas ?? [] {
                 replica.storeChanged(from: old.changes, to: announced.changes, in: groups)
             }
         }
@@ -152,7 +161,10 @@ final class World {
 
     // MARK: The end
 
-    private func heal() {
+    func stop() { isOver = true }
+
+    func heal() {
+        guard !isHealed else { return }
         note("all faults end")
         isHealed = true
         faultInjector.heal()
@@ -160,13 +172,16 @@ final class World {
         watch(since: now, calm: now, seen: store.changes.count)
     }
 
+    private func followTrial() -> String? {
+        guard handoverFaults?.isActive == false else { return "a fault does not end" }
+        volumeOperator.tick()
+        return transfer?.divergence ?? application?.outcomes.divergence
+    }
+
     /// Looks each second whether all is as it should be, and stays so.
     private func watch(since start: Moment, calm: Moment, seen: Int) {
         after(.seconds(1)) { [unowned self] in
-            let trouble =
-                scenario.hasUsers
-                ? convergence.divergence(self)
-                : transfer?.divergence ?? application?.outcomes.divergence
+            let trouble = scenario.hasUsers ? convergence.divergence(self) : followTrial()
             let isCalm =
                 trouble == nil && (!scenario.hasUsers || checker.isQuiet(self, since: seen))
             let calm = isCalm ? calm : now

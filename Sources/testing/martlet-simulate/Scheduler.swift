@@ -23,7 +23,14 @@ struct SchedulerFlags: ParsableArguments {
             "With --application: plant a bug that the checks must find.", valueName: "bug"))
     var plant: ApplicationBug?
 
-    var isChosen: Bool { scheduler || application }
+    @Option(
+        help: ArgumentHelp(
+            "Simulate a fault at each step of a volume's move or promotion instead: 'all', 'random', or "
+                + "some of the words in a list such as 'move,installing,restore,target,0'.",
+            valueName: "words"))
+    var transfer: String?
+
+    var isChosen: Bool { scheduler || application || transfer != nil }
 
     @Option(
         help: ArgumentHelp(
@@ -48,6 +55,16 @@ struct SchedulerFlags: ParsableArguments {
         guard !scheduler || !application else {
             throw ValidationError("--scheduler and --application cannot be combined")
         }
+        guard let transfer else { return }
+        guard !scheduler, !application else {
+            throw ValidationError("--transfer cannot be combined with --scheduler or --application")
+        }
+        guard machines ?? 3 >= 3 else {
+            throw ValidationError("--transfer needs 3 machines or more")
+        }
+        guard !ClusterSimulation.Transfer.matching(transfer).isEmpty else {
+            throw ValidationError("--transfer: no combination matches '\(transfer)'")
+        }
     }
 }
 
@@ -57,19 +74,18 @@ extension Simulate {
     func runClusters() throws {
         var total = ClusterSimulation.Counters()
         var simulated: UInt64 = 0
-        var broken = 0
-        for seed in seed...(seed + (seeds - 1)) {
-            let options = clusterOptions(seed)
-            CrashReporter.setReplayCommand(options.line)
-            let report = ClusterSimulation.run(options)
+        var (runs, broken) = (0, 0)
+        forEachRun { options, report in
+            let seed = options.seed
+            runs += 1
             total += report.counters
             simulated += report.simulated.nanoseconds / 1_000_000_000
             if hash {
                 print("\(seed) \(Hex.id(report.hash))")
-            } else if verbose || seeds == 1 {
+            } else if verbose || seeds == 1 && cluster.transfer == nil {
                 tell(report)
             }
-            guard let violation = report.violation else { continue }
+            guard let violation = report.violation else { return }
             broken += 1
             print("seed \(seed) failed: \(violation.text)")
             print("replay: \(options.line)")
@@ -78,10 +94,23 @@ extension Simulate {
         }
         if !hash {
             print(
-                "\(counted(seeds, "run")) from seed \(seed), \(simulated) simulated seconds, \(total.words(cluster)): "
+                "\(counted(runs, "run")) from seed \(seed), \(simulated) simulated seconds, \(total.words(cluster)): "
                     + (broken == 0 ? "all checks passed" : "\(broken) failed"))
         }
         if broken > 0 { throw ExitCode(1) }
+    }
+
+    private func forEachRun(_ body: (ClusterSimulation.Options, ClusterSimulation.Report) -> Void) {
+        let transfers: [ClusterSimulation.Transfer?] =
+            cluster.transfer.map { ClusterSimulation.Transfer.matching($0) } ?? [nil]
+        for seed in seed...(seed + (seeds - 1)) {
+            var options = clusterOptions(seed)
+            for transfer in transfers {
+                options.transfer = transfer
+                ClusterSimulation.runEachStep(
+                    options, willRun: { CrashReporter.setReplayCommand($0.line) }, then: body)
+            }
+        }
     }
 
     private func clusterOptions(_ seed: UInt64) -> ClusterSimulation.Options {
@@ -110,11 +139,17 @@ extension Simulate {
 
 extension ClusterSimulation.Counters {
     fileprivate func words(_ flags: SchedulerFlags) -> String {
+        let data =
+            "\(handovers) volume handovers, \(handoverFaults) faults at their steps, "
+            + "\(removals) removals and resets, \(losses) losses, \(suggestedCommands) suggested commands"
+        guard flags.transfer == nil else {
+            return "\(events) events, \(restores) restores, \(data)"
+        }
         guard !flags.application else {
             return
                 "\(events) events, \(faults) faults, \(restores) restores, \(userActions) orders, "
                 + "\(deployments) deployments, \(rollouts) rollouts, \(rollbacks) rollbacks, "
-                + "\(handovers) volume handovers, \(endings) runs to an end"
+                + "\(data), \(endings) runs to an end"
         }
         return "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
             + "\(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "

@@ -78,6 +78,7 @@ final class ApplicationOperator {
 
     private func perform(_ action: OperatorAction, on node: Node) {
         world.count(\.userActions)
+        world.handoverFaults?.takeBackup()
         world.note("user: \(action) (\(node.name))")
         switch action {
         case .deploy, .scale, .rerun: deploy(action)

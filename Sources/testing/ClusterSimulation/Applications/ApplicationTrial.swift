@@ -61,7 +61,7 @@ final class ApplicationTrial {
     private func tick() {
         followQuorum()
         let hasLeader = world.nodes.contains { $0.daemon?.dispatcher?.leadership != nil }
-        for host in hosts where host.node.hasPower { host.tick() }
+        for host in hosts where host.node.hasPower && !host.node.isFrozen { host.tick() }
         if !hasLeader || !hosts.allSatisfy(\.isInTouch) { lastDisturbance = world.now }
         if project.roles.contains(.cache),
             let rollout = view.configRollout.flatMap({ bug?.corrupt($0) })

@@ -132,6 +132,9 @@ final class OutcomeChecks {
     var divergence: String? {
         guard let project, !project.isActive else { return "the deployment does not end" }
         if project.phase == .rolledBack, project.cause.isEmpty { return "a rollback has no reason" }
+        if world.database.hasUnreportedLoss(in: trial.view) {
+            return "lost writes are not a problem"
+        }
         let active = RolloutKind.allCases.compactMap(trial.view.active)
         if active.contains(where: {
             $0.phase == .halted && !$0.halt.isEmpty && !trial.user.willResume($0)

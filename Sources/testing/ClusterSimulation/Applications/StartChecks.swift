@@ -86,7 +86,10 @@ final class StartChecks {
 
     private func checkAlone(_ role: Role, as unit: String, on host: ApplicationHost) {
         for other in trial.hosts {
-            for copy in other.copies where copy.role == role {
+            for copy in other.copies
+            where copy.role == role && !other.node.isSilenced(copy.unit)
+                && !host.node.isSilenced(unit)
+            {
                 let isCutOff = isStranded(copy.unit, on: other) || isUninformed(host, about: unit)
                 if other !== host, isCutOff, !trial.project.isExclusive(role) { continue }
                 world.fail(

@@ -1,24 +1,30 @@
 import Base
 import ClusterModel
+import Problems
 import Simulation
 import UnitFiles
 import Volumes
 import Wire
 
-/// Writes to one volume, and checks that each writer has all earlier writes unless a promotion was ordered.
+/// Writes to one volume, and judges by `WriteHistory` and the disks.
+///
+/// - There are never two writers.
+/// - A writer has every acknowledged write, unless an order has chosen its copy since the last one.
+/// - No order passes over the newest copy while its machine is online or reboots, unless it is meant to.
+/// - No acknowledged write is deleted from the last disk that has it, and each loss is a problem.
 final class SimulatedDatabase {
     let unit: String
     let volume: UnitVolume
-    private unowned let world: World
     /// Its `Standby=` has `promote=`.
-    private let promotesItself: Bool
-    /// The number of the last write, which stands for the whole content of a copy.
-    private var latest = 0
-    /// The contents that a promotion has put in place.
-    private var promoted: Set<Int> = []
-    /// The moves and promotions that are under way, and the store's count of changes at the last step of one.
-    private var handovers: Set<[UInt8]> = []
-    private var lastHandover = 0
+    let promotesItself: Bool
+    private unowned let world: World
+    private var history = WriteHistory()
+    /// The contents that orders have chosen since the last write.
+    private var chosen: [Int] = []
+    /// The store in which a promotion has replaced the last write. A restore takes that back.
+    private var replacedIn: Int?
+    /// The last phase of each move and promotion.
+    private var phases: [UInt64: VolumePhase] = [:]
 
     init(_ world: World, unit: String, volume: UnitVolume, promotesItself: Bool) {
         (self.world, self.unit, self.volume, self.promotesItself) = (
@@ -26,22 +32,55 @@ final class SimulatedDatabase {
         )
     }
 
-    /// The unit starts. The first start creates the data.
+    /// The unit of systemd that reads the ledger fails, and with it the start.
+    func isRefused(_ name: String, on node: Node) -> Bool {
+        name == unit && node.ledger.obstacle(to: [volume]) != nil
+    }
+
+    // MARK: Writes
+
+    func runs(on node: Node) -> Bool {
+        node.host?.copies.contains { $0.role == .db } ?? (node.systemd.units[unit]?.running != nil)
+    }
+
+    var writers: [Node] { world.nodes.filter { runs(on: $0) && !$0.isSilenced(unit) } }
+
+    /// The unit starts, and creates the volume if there is none.
     func open(on node: Node) {
+        node.disk.current = node.disk.current ?? 0
         node.create([volume])
-        if latest == 0 { node.disk.current = latest }
         write(on: node)
     }
 
     func write(on node: Node) {
-        guard let content = node.disk.current, content == latest || promoted.contains(content)
-        else {
-            return world.fail("the unit runs on \(node.name) with a stale or empty copy")
+        guard !node.isSilenced(unit) else { return }
+        if let other = writers.first(where: { $0 !== node }) {
+            return world.fail("two writers: \(node.name) and \(other.name)")
         }
-        promoted.remove(content)
-        latest += 1
-        node.disk.current = latest
+        guard let content = node.disk.current,
+            chosen.contains(content)
+                || content == history.latest && replacedIn != world.store.cluster
+        else { return world.fail("the unit runs on \(node.name) with a stale or empty copy") }
+        if content != history.latest { world.count(\.losses) }
+        (chosen, replacedIn) = ([], nil)
+        node.disk.current = history.append(to: content)
     }
+
+    func diskChanged(on node: Node) {
+        let contents = world.nodes.flatMap(\.disk.contents)
+        for write in history.lost + [history.latest]
+        where write != 0 && !contents.contains(where: { history.includes(write, in: $0) }) {
+            world.fail("\(node.name) deletes the last copy of acknowledged writes")
+        }
+    }
+
+    /// Nobody accepts a loss here, so its problem must last.
+    func hasUnreportedLoss(in view: ClusterView) -> Bool {
+        !history.lost.isEmpty
+            && !view.problems(at: world.wall).contains(where: \.kind.isDataLoss)
+    }
+
+    // MARK: Orders
 
     func submit(_ draft: VolumeOperation?) {
         guard var operation = draft, operation.id == 0 else { return }
@@ -49,40 +88,62 @@ final class SimulatedDatabase {
         world.commit([.put(operation.key, operation.encoded)])
     }
 
-    /// Copies carry no generation on their disks, so a store that is restored from such a backup takes
-    /// a stale one for current. The simulation leaves those restores out.
-    func hasChangedHands(since backup: SimulatedStore) -> Bool {
-        !handovers.isEmpty || lastHandover > backup.changes.count
+    /// Lets the unit start on what the machine has in place.
+    func choose(_ node: Node) {
+        if let content = node.disk.current { chosen.append(content) }
+    }
+
+    /// The machines that have the last write in place, if `content` lacks it.
+    private func newer(than content: Int?) -> [Node] {
+        world.nodes.filter { content != history.latest && $0.disk.current == history.latest }
+    }
+
+    func checkIsNewest(_ content: Int?, chosenBy order: String) {
+        for node in newer(than: content) where node.isRegistered {
+            world.fail("\(order) passes over the newest copy, which is online on \(node.name)")
+        }
     }
 
     func observe(_ change: SimulatedStore.Change) {
         guard change.key.starts(with: SystemKeys.volumes) else { return }
         var transfers = VolumeTransfers()
         transfers.apply(change.key, change.value)
-        if handovers.remove(change.key) != nil { lastHandover = world.store.changes.count }
-        guard let operation = transfers.operations.first, operation.kind != .replicate else {
-            return
-        }
-        if !operation.isOver { handovers.insert(change.key) }
-        if operation.phase == .starting, operation.reason.isEmpty { checkHandover(operation) }
+        guard let operation = transfers.operations.first, operation.kind != .replicate,
+            operation.cluster == world.store.clusterID,
+            phases.updateValue(operation.phase, forKey: operation.id) != operation.phase
+        else { return }
+        if operation.phase == .starting { checkHandover(operation) }
+        world.handoverFaults?.phaseChanged(operation)
     }
 
     private func checkHandover(_ operation: VolumeOperation) {
         world.count(\.handovers)
         let current = world.store.volumeRecords.filter { !$0.abandoned }.map(\.machine)
         if current != [operation.target] { world.fail("the current copies are on \(current)") }
-        guard operation.kind == .promote, let content = world.node(operation.target).disk.current
-        else { return }
-        guard !operation.automatic || promotesItself else {
-            return world.fail("a copy is promoted without an order")
+        guard operation.kind == .promote else { return }
+        let target = world.node(operation.target)
+        if operation.needsLostSource { checkIsNewest(target.disk.current, chosenBy: "a promotion") }
+        if operation.automatic { checkAutomaticPromotion(of: target.disk.current) }
+        choose(target)
+        replacedIn = world.store.cluster
+    }
+
+    private func checkAutomaticPromotion(of content: Int?) {
+        if !promotesItself { world.fail("a copy is promoted without an order") }
+        for node in newer(than: content) where node.rebootsIn == world.store.cluster {
+            world.fail("the reboot of \(node.name) loses writes")
         }
-        // The former current copy is stale from now on.
-        (promoted, latest) = ([content], latest + 1)
     }
 }
 
 extension SimulatedStore {
     var volumeRecords: [VolumeRecord] {
         range(SystemKeys.volumes).compactMap { VolumeRecord(key: $0.key, value: $0.value) }
+    }
+
+    var view: ClusterView {
+        var view = ClusterView()
+        for pair in range([SystemKeys.first]) { view.apply(pair, pair.value) }
+        return view
     }
 }

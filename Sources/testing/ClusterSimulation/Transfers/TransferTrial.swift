@@ -1,59 +1,35 @@
 import Base
 import ClusterModel
+import Problems
 import Simulation
 import UnitFiles
 import VolumeControl
 import Volumes
 import Wire
 
-extension ClusterSimulation {
-    /// A run with one database, whose volume changes machines.
-    package struct Transfer: Sendable {
-        package enum Kind: CaseIterable, Sendable {
-            case move, reboot, promotion, automaticPromotion
-            /// All of those again and again, under the usual faults.
-            case random
-        }
-
-        package enum Victim: CaseIterable, Sendable { case source, target, leader }
-
-        let kind: Kind
-        let victim: Victim
-        /// The victim crashes at this change of the store or of a disk. A lost source returns instead.
-        let step: Int
-        /// Otherwise only its scheduler is killed.
-        let losesPower: Bool
-        /// A bug, which the checks must find.
-        package var skipsLastPass = false
-
-        package init(
-            _ kind: Kind, crashing victim: Victim = .leader, at step: Int = .max,
-            losesPower: Bool = true
-        ) {
-            (self.kind, self.victim, self.step, self.losesPower) = (kind, victim, step, losesPower)
-        }
-    }
-}
-
-/// Plays the operator of a `Transfer`, and checks on the machines that there are never two writers.
+/// Gives the orders of a `Transfer`, and says what must hold at its end.
 final class TransferTrial {
     static let unit = "db.service"
 
     let plan: ClusterSimulation.Transfer
     private unowned let world: World
     private var generator: SeededGenerator
-    private var (source, target) = ("m4", "m5")
-    /// Nil until the operation has been asked for.
-    private var steps: Int?
+    /// The value of `Standby=`.
+    private let standby: String
 
     init(_ plan: ClusterSimulation.Transfer, _ world: World, _ generator: SeededGenerator) {
         (self.plan, self.world, self.generator) = (plan, world, generator)
-    }
-
-    private var view: ClusterView {
-        var view = ClusterView()
-        for pair in world.store.range([SystemKeys.first]) { view.apply(pair, pair.value) }
-        return view
+        let (manual, automatic) = ("1h", "1h promote=2h")
+        // The command warns of a source that may still run a unit which is not exclusive.
+        let choices =
+            switch (plan.kind, plan.fault) {
+            case (.random, _): ["20s promote=1h"]
+            case (.automaticPromotion, _), (_, .slowReboot): [automatic]
+            case (.promotion, .cut), (.promotion, .suspend): [automatic]
+            case (.move, _): ["no", "no", manual, automatic]
+            case (.switchover, _), (.promotion, _), (.goingBack, _): [manual, automatic]
+            }
+        standby = self.generator.pick(choices)
     }
 
     private func put(_ key: [UInt8], _ value: some WireMessage) {
@@ -61,22 +37,29 @@ final class TransferTrial {
     }
 
     func begin() {
-        let option =
-            switch plan.kind {
-            case .move: "no"
-            case .reboot, .promotion: "1h"
-            case .automaticPromotion: "1h promote=2h"
-            case .random: "20s promote=1h"
-            }
+        let source = world.nodes.last!
         let text =
-            "[Service]\nExecStart=/bin/db\nStateDirectory=db\n[X-Martlet]\nStandby=\(option)\n"
-        let record = VolumeRecord(
-            name: "db", kind: .stateDirectory, unit: Self.unit, machine: source, machineID: "id-4")
-        world.database.open(on: world.node(source))
+            "[Service]\nExecStart=/bin/db\nStateDirectory=db\n[X-Martlet]\nStandby=\(standby)\n"
+        var record = VolumeRecord(
+            name: "db", kind: .stateDirectory, unit: Self.unit, machine: source.name,
+            machineID: source.record.id)
+        // The record of an earlier release has no generation, and the leader takes a while to adopt it.
+        let isAdopted = generator.once(in: 5)
+        if !isAdopted { record.confirm(generation: 1, in: world.store.clusterID) }
+        world.note("user: start the unit with Standby=\(standby)")
+        world.database.open(on: source)
         put(record.key, record)
         put(SystemKeys.units + Self.unit.utf8, UnitWish(text: text, target: .launched))
         keepWriting()
-        world.after(.seconds(10)) { [unowned self] in operate() }
+        world.after(.seconds(isAdopted ? 25 : 8)) { [unowned self] in operate() }
+    }
+
+    /// With that bug, the restored records pass for those of the new store.
+    func didRestore() {
+        for var record in world.store.volumeRecords where plan.bug == .trustedBackup {
+            record.cluster = world.store.clusterID
+            put(record.key, record)
+        }
     }
 
     // MARK: The database
@@ -84,107 +67,109 @@ final class TransferTrial {
     func makeDatabase() -> SimulatedDatabase {
         SimulatedDatabase(
             world, unit: Self.unit, volume: UnitVolume(.stateDirectory, "db"),
-            promotesItself: [.automaticPromotion, .random].contains(plan.kind))
-    }
-
-    private var writers: [Node] {
-        world.nodes.filter { $0.systemd.units[Self.unit]?.running != nil }
+            promotesItself: standby.contains("promote="))
     }
 
     private func keepWriting() {
-        writers.forEach(write)
+        world.database.writers.forEach(world.database.write)
         world.after(.milliseconds(200)) { [unowned self] in keepWriting() }
-    }
-
-    func write(on node: Node) {
-        if let other = writers.first(where: { $0 !== node }) {
-            return world.fail("two writers: \(node.name) and \(other.name)")
-        }
-        world.database.open(on: node)
     }
 
     // MARK: The operator
 
+    private var request: VolumeRequest? {
+        guard world.store.unavailableSince == nil, !world.isHealed else { return nil }
+        return try? VolumeRequest("db", namespace: nil, machine: nil, in: world.store.view)
+    }
+
     private func operate() {
         guard !world.isHealed else { return }
-        let request = try? VolumeRequest("db", namespace: nil, machine: nil, in: view)
-        source = request?.group.machine ?? source
-        var kind = plan.kind
-        if kind == .random {
-            kind = generator.pick([.move, .move, .reboot, .promotion])
-            target = generator.pick(world.nodes).name
-            if generator.once(in: 3), let cancelled = try? request?.cancel() {
-                put(cancelled.key, cancelled)
-            }
-            world.after(generator.around(.seconds(8))) { [unowned self] in operate() }
-        } else if kind != .move {
-            target = view.volumeTransfers.copies.first?.machine ?? target
+        guard plan.kind == .random else { return order(plan.kind) }
+        if generator.once(in: 3), let cancelled = try? request?.cancel() {
+            put(cancelled.key, cancelled)
         }
-        if kind == .move || kind == .reboot { steps = 0 }
+        order(generator.pick([.move, .move, .move, .switchover, .promotion, .goingBack]))
+        world.after(generator.around(.seconds(8))) { [unowned self] in operate() }
+    }
+
+    private func order(_ kind: ClusterSimulation.Transfer.Kind) {
+        guard let request else { return }
+        let source = world.node(request.group.machine)
+        world.handoverFaults?.takeBackup()
+        world.note("user: \(kind)")
         switch kind {
-        case .move: world.database.submit(try? request?.move(to: target))
-        case .reboot:
+        case .move:
+            let target = generator.pick(world.nodes.filter { $0 !== source })
+            world.database.submit(try? request.move(to: target.name))
+        case .switchover:
             guard world.store.range(SystemKeys.reboots).isEmpty else { return }
-            put(SystemKeys.reboots + source.utf8, RebootRecord(asked: world.clock * 1_000_000_000))
-        case .promotion, .automaticPromotion, .random:
-            lose(world.node(source), promotes: kind == .promotion)
+            put(SystemKeys.reboots + source.name.utf8, RebootRecord(asked: world.wall.nanoseconds))
+        case .goingBack:
+            let copies = world.store.view.volumeTransfers.copies
+            guard request.isOnline, !copies.isEmpty else { return }
+            world.database.submit(try? request.promote(from: generator.pick(copies).machine).0)
+        case .promotion, .automaticPromotion, .random: lose(source, promotes: kind == .promotion)
         }
     }
 
+    /// If the source is the victim, it is lost in the way of the fault.
     private func lose(_ node: Node, promotes: Bool) {
-        node.powerOff()
-        if plan.kind == .random { world.after(generator.around(.seconds(40))) { node.powerOn() } }
+        let ways: [HandoverFault] =
+            world.database.promotesItself ? [.power, .cut, .suspend] : [.power]
+        let isPlanned = plan.victim == .source && ways.contains(plan.fault)
+        node.lose(by: isPlanned ? plan.fault : generator.pick(ways))
+        if plan.kind == .random { world.after(generator.around(.seconds(40))) { node.comeBack() } }
+        guard promotes else { return }
         world.after(.seconds(20)) { [unowned self] in
-            steps = 0
-            guard promotes else { return }
-            world.database.submit(
-                try? VolumeRequest("db", namespace: nil, machine: nil, in: view).promote(from: nil)
-                    .0)
+            world.database.submit(try? request?.promote(from: nil).0)
         }
     }
 
-    // MARK: Steps
-
-    func observe(_ change: SimulatedStore.Change) {
-        let steps = [VolumeTransfers.stepKey, SystemKeys.volumeReports, SystemKeys.assignments]
-        if steps.contains(where: change.key.starts(with:)) { step() }
-    }
-
-    func step() {
-        steps? += 1
-        guard steps == plan.step else { return }
-        world.count(\.faults)
-        let leader = world.nodes.first { $0.daemon?.dispatcher?.leadership != nil }
-        let node =
-            plan.victim == .leader ? leader : world.node(plan.victim == .source ? source : target)
-        world.after(.zero) { [unowned self] in
-            guard let node else { return }
-            guard node.hasPower else { return node.powerOn() }
-            plan.losesPower ? node.powerOff() : node.killDaemon()
-            world.after(.seconds(generator.coin() ? 1 : 20)) {
-                node.powerOn()
-                node.startDaemon()
-            }
-        }
-    }
+    // MARK: The end
 
     /// What is left to do after the faults; nil if nothing is.
     var divergence: String? {
-        let (transfers, holders) = (
-            view.volumeTransfers, world.nodes.filter { $0.disk.current != nil }
-        )
-        guard writers.count == 1 else { return "the unit does not run" }
-        if let open = transfers.operations.first(where: { !$0.isOver }) { return open.activity }
-        guard holders.count == 1, view.volumes?.count == 1 else {
-            return "\(holders.map(\.name)) have the volume in place"
+        if plan.kind != .random, world.counters.handoverFaults == 0 {
+            world.fail("the phase '\(plan.phase)' is not reached")
         }
-        for copy in transfers.copies
+        guard let writer = world.database.writers.first, writer.isGateOpen(Self.unit) else {
+            return world.volumeOperator.hasGivenUp ? nil : "the unit does not run"
+        }
+        let view = world.store.view
+        if let open = view.volumeTransfers.operations.first(where: { !$0.isOver }) {
+            return open.activity
+        }
+        guard view.volumes?.filter({ !$0.abandoned }).map(\.machine) == [writer.name] else {
+            return "the record does not name \(writer.name)"
+        }
+        if plan.kind == .move, [.power, .kill].contains(plan.fault), world.counters.handovers != 1 {
+            return "the move has not survived a crash"
+        }
+        return world.database.hasUnreportedLoss(in: view)
+            ? "lost writes are not a problem" : leftover(in: view)
+    }
+
+    private func leftover(in view: ClusterView) -> String? {
+        // A removal deletes the order to put a copy away, so that one only has to be reported.
+        let reported = world.counters.removals == 0 ? [] : view.problems(at: world.wall).map(\.id)
+        let holders = world.nodes.filter {
+            $0.disk.current != nil && $0.membership == .member
+                && !reported.contains("diverged/\($0.name)/db")
+        }
+        let records = (view.volumes ?? []).filter { world.node($0.machine).membership == .member }
+        guard holders.count == 1, records.count == 1 else {
+            return "\(holders.map(\.name)) have the volume in place, with \(records.count) records"
+        }
+        let copies = view.volumeTransfers.copies.filter {
+            world.node($0.machine).membership == .member
+        }
+        for copy in copies
         where ![.standby, .diverged].contains(copy.role)
-            || world.node(copy.machine).disk.copies[copy.id] == nil
+            || world.node(copy.machine).disk.copies[copy.id]?.content == nil
         {
             return "the \(copy.role) copy on \(copy.machine) is missing, or was not deleted"
         }
-        return plan.kind == .move || transfers.copies.contains { $0.role == .standby }
+        return standby == "no" || copies.contains { $0.role == .standby }
             ? nil : "there is no standby copy"
     }
 }

@@ -6,15 +6,6 @@ import UnitFiles
 import VolumeControl
 import Wire
 
-/// The copies of one volume on a machine. A number stands for the content of each.
-struct SimulatedDisk {
-    var current: Int?
-    var incoming: Int?
-    var copies: [UInt64: Int] = [:]
-    /// The copy that `current` came from.
-    var installed: UInt64?
-}
-
 /// Runs `VolumeWorker` on a model of a machine's disk.
 final class VolumeHost {
     private let process: Process
@@ -29,6 +20,8 @@ final class VolumeHost {
         (self.process, reports) = (process, SimulatedOwnRecords(process))
         alarm = Alarm(process)
         reports.begin()
+        // This withdraws the notice of a reboot.
+        reports.write(SystemKeys.volumeReports + node.name.utf8)
         _ = SimulatedReplica(process, SystemKeys.volumeTasks + node.name.utf8) {
             [unowned self] update in
             if case .snapshot = update {} else if update.writes.isEmpty { return }
@@ -47,19 +40,18 @@ final class VolumeHost {
             let content = node.disk.current
             node.daemon?.agent.send(.task(task, isDone: false))
             process.after(world.systemd.around(.milliseconds(300))) { [unowned self] in
-                let failure = perform(task, read: content)
-                world.note("\(node.name): \(task.action) \(failure ?? "done")")
+                let report = perform(task, read: content)
+                world.note("\(node.name): \(task.action) \(report.done ? "done" : report.failure)")
+                world.database.diskChanged(on: node)
                 if node.disk.current == nil {
                     node.removeVolumes()
                 } else {
                     node.create([world.database.volume])
                 }
-                world.transfer?.step()
+                world.handoverFaults?.step()
                 process.after(.milliseconds(5)) { [unowned self] in
-                    if failure == nil { node.daemon?.agent.send(.task(task, isDone: true)) }
-                    worker.finished(
-                        .init(name: task.name, done: failure == nil, failure: failure ?? ""),
-                        at: process.now)
+                    if report.done { node.daemon?.agent.send(.task(task, isDone: true)) }
+                    worker.finished(report, at: process.now)
                     planTasks()
                 }
             }
@@ -68,37 +60,35 @@ final class VolumeHost {
         reports.set(SystemKeys.volumeReports + node.name.utf8, worker.reports?.encoded)
     }
 
-    private func perform(_ task: VolumeTask, read content: Int?) -> String? {
-        var disk = node.disk
-        defer { node.disk = disk }
+    private func perform(_ task: VolumeTask, read content: Int?) -> VolumeTaskReport {
+        var report = VolumeTaskReport(name: task.name)
         switch task.action {
-        case .receive, .discard:
-            disk.copies = disk.copies.filter {
-                task.keep.contains(Hex.id($0.key)) || $0.key == task.copy && task.action == .receive
-            }
-        case .send, .sendFrozen, .sendStopped: return send(content, task)
-        case .install where disk.installed != task.copy:
-            guard disk.copies[task.copy] != nil else { return "the copy is not on the disk" }
-            if disk.current != nil { world.fail("\(node.name) installs a copy over another") }
-            (disk.current, disk.installed) = (disk.copies.removeValue(forKey: task.copy), task.copy)
-        case .uninstall where disk.installed == task.copy,
-            .retire where disk.copies[task.copy] == nil:
-            (disk.copies[task.copy], disk.current, disk.installed) = (disk.current, nil, nil)
-        case .install, .uninstall, .retire, .unrecognized: break
+        case .receive: node.disk.prepare(task)
+        case .send, .sendFrozen, .sendStopped: report.failure = send(content, task) ?? ""
+        case .install:
+            let hasSetAside = node.disk.install(task)
+            (report.setAside, report.permanent) = (hasSetAside == true, hasSetAside == nil)
+            if hasSetAside == nil { report.failure = "the copy is not on the disk" }
+        case .uninstall: node.disk.uninstall(task)
+        case .retire: node.disk.retire(task)
+        case .discard: node.disk.discard(task)
+        case .unrecognized: break
         }
-        return nil
+        report.done = report.failure.isEmpty
+        return report
     }
 
     private func send(_ content: Int?, _ task: VolumeTask) -> String? {
+        guard content != nil || !task.mustExist else { return "the volume does not exist" }
         let peer = world.node(task.peer)
         guard node.reaches(peer),
             peer.daemon?.volumes?.worker.receiver(named: task.peerTask)?.secret == task.secret,
             peer.disk.copies[task.copy] == nil
         else { return "cannot send to '\(task.peer)'" }
-        if task.action != .sendStopped || world.transfer?.plan.skipsLastPass != true {
+        if task.action != .sendStopped || world.transfer?.plan.bug != .noLastPass {
             peer.disk.incoming = content
         }
-        if task.action != .send { peer.disk.copies[task.copy] = peer.disk.incoming }
+        if task.action != .send { peer.disk.copies[task.copy] = .init(content: peer.disk.incoming) }
         return nil
     }
 }
