@@ -113,6 +113,8 @@ struct SimulatedStore {
             keys(from: compare.key, to: compare.rangeEnd).allSatisfy {
                 entries[$0]?.modified ?? 0 < compare.number
             }
+        case .mod where compare.result == .greater:
+            entries[compare.key]?.modified ?? 0 > compare.number
         case .mod: (entries[compare.key]?.modified ?? 0) == compare.number
         case .version: entries[compare.key] != nil
         default: preconditionFailure("the scheduler does not use this comparison")
