@@ -127,6 +127,14 @@ struct GenerationTests {
         #expect(bench.home == "m1" && record.generation > 5)
     }
 
+    @Test func aRestoreKeepsTheStandbyOfAVanishedVolume() throws {
+        report("m1", .owned, 5, exists: false)
+        bench.run()
+        bench.submit(try bench.request.restore([bench.request.volume]))
+        bench.run()
+        #expect(record.generation > 5 && bench.copies.contains("diverged m2"))
+    }
+
     @Test func onlyABindingWithoutARecordBeginsAGeneration() throws {
         var table = GrantTable()
         table.cluster = 1

@@ -167,10 +167,23 @@ struct OperationSteps {
             guard waited < Limits.machine else { return fail(operation, reason) }
             return draft.change(operation) { $0.reason = reason }
         }
-        guard operation.sends else { return draft.enter(.stopping, operation) }
+        guard operation.sends else {
+            protectStandby(from: operation)
+            return draft.enter(.stopping, operation)
+        }
         var next = operation
         (next.copy, next.progress) = (draft.newID(), nil)
         draft.enter(.preparing, next)
+    }
+
+    /// The standby copy of a volume that has vanished, or is in doubt, may have the newest data.
+    private func protectStandby(from operation: VolumeOperation) {
+        guard let group = draft.group(of: operation.contents, on: operation.source),
+            group.copyObstacle(machines) != nil
+        else { return }
+        for copy in draft.transfers.copies(of: operation.contents) where copy.id != operation.copy {
+            draft.change(copy) { $0.role = .diverged }
+        }
     }
 
     /// An order may replace a copy that is in doubt, but only after the machines could report.

@@ -224,6 +224,7 @@ final class AgentShell {
         images.close()
         blobs.close()
         volumes.close()
+        if gates.isProgramReplaced { installer.ledger.removeLinks() }
         records.close()
         healthChecker.close()
         containerWatcher.close()

@@ -46,9 +46,11 @@ final class GateShell {
         if group != nil, deadlines[unit] != nil { write(unit) }
     }
 
+    var isProgramReplaced: Bool { FileStamp(of: CommandLine.arguments[0]) != program }
+
     /// The gates stay, unless the program was replaced: an earlier release would not renew them.
     func close(then done: @escaping () -> Void) {
-        if FileStamp(of: CommandLine.arguments[0]) != program {
+        if isProgramReplaced {
             for unit in installed { set(unit, until: nil) }
         }
         if running.isEmpty { done() } else { onIdle = done }

@@ -54,6 +54,13 @@ struct LedgerFiles {
         try SmallFile.replace(path, bytes, mode: 0o600)
     }
 
+    /// An earlier release would never update them. The next process of this one makes them again.
+    func removeLinks() {
+        for name in (try? SmallFile.names(in: links)) ?? [] {
+            try? SmallFile.remove("\(links)/\(name)")
+        }
+    }
+
     private func target(of stamp: VolumeStamp, _ volume: UnitVolume) -> String? {
         guard !stamp.awaitsLeader else { return "may-be-outdated" }
         return stamp.mustExist ? directory(of: volume) : nil
@@ -87,7 +94,12 @@ struct LedgerFiles {
         let names = volumes.map { "martlet-volume@\(instance($0)).service" }.joined(separator: " ")
         try SmallFile.replace("\(units)/martlet-volume@.service", Array(template.utf8))
         try SmallFile.makeFolder("\(units)/\(unit).d")
-        try SmallFile.replace(dropIn, Array("[Unit]\nRequires=\(names)\nAfter=\(names)\n".utf8))
+        // systemd adds the same for a state directory.
+        let mounts = volumes.filter { $0.kind == .podman }.compactMap(directory)
+        let lines =
+            ["[Unit]", "Requires=\(names)", "After=\(names)"]
+            + mounts.map { "RequiresMountsFor=\($0)" }
+        try SmallFile.replace(dropIn, Array((lines.joined(separator: "\n") + "\n").utf8))
     }
 
     private var template: String {
