@@ -74,6 +74,15 @@ def test_a_backup_in_parts_is_listed_and_ages_out():
     assert old not in sh("n1", f"ls {TARGET}")
 
 
+def test_the_backups_from_before_a_second_volume_age_out():
+    text = LEDGER.replace("StateDirectory=ledger", "StateDirectory=ledger more")
+    martlet("unit", "update", "ledger", "--file", save("ledger.service", text))
+    until("the volume is listed", lambda: rows("more", "current"))
+    martlet("volume", "backup", "ledger")
+    assert [row["volumes"] for row in backups()] == [["ledger", "more"]]
+    assert sh("n1", f"ls {TARGET}/restic-*/snapshots | wc -l") == "2"
+
+
 def test_damaged_data_is_a_problem_and_holds_the_old_backups():
     pack = sh("n1", f"ls -S {TARGET}/restic-*/data/*/*").split()[0]
     sh("n1", f"cp {pack} /var/tmp/pack; echo damaged 1<>{pack}")

@@ -97,6 +97,9 @@ struct VolumeRestore {
         for (data, machine, name) in plan.restores {
             let lost = "\(data.names) was on '\(machine)', which is lost or offline".printable
             session.note("\(lost). Its newest backup is from \(name.timeAndAge)")
+            guard let gap = gap(in: name, of: data) else { continue }
+            session.note("warning: \(gap)")
+            failures.append(gap)
         }
         for warning in plan.warnings { session.note(warning.printable) }
         if images.missing > 0 {
@@ -111,8 +114,9 @@ struct VolumeRestore {
                 failures.append("\(data.names): \(error.message)".printable)
             }
         }
-        // A unit may need another to be healthy, so all are started first.
-        for operation in operations {
+        // A unit may need another to be healthy, so all are started first. One that lacks a volume stays down.
+        for operation in operations
+        where plan.restores.contains(where: { $0.data == operation.contents }) {
             do throws(CommandError) {
                 try VolumeClient(session).complete(operation, "restore \(operation.contents.names)")
             } catch {
@@ -121,6 +125,18 @@ struct VolumeRestore {
         }
         guard failures.isEmpty else { throw .failed(failures.joined(separator: "; ")) }
         return plan.restores.map(\.data.name)
+    }
+
+    /// Names the volumes that the units have gained since the backup. `begin` reports an unreadable index.
+    private func gap(in name: BackupName, of data: VolumeSet) -> String? {
+        guard let index = try? catalog.index(name) else { return nil }
+        var rest = data
+        rest.volumes.removeAll(where: index.data.volumes.contains)
+        guard !rest.volumes.isEmpty else { return nil }
+        let advice =
+            "See 'martlet volume restore \(rest.name)', or give it up with 'martlet volume abandon'"
+        return "the newest backup lacks \(rest.names), which its units wait for. \(advice)"
+            .printable
     }
 
     private func begin(_ data: VolumeSet, from name: BackupName) throws(CommandError)

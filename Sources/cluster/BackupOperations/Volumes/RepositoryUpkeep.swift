@@ -71,39 +71,63 @@ struct RepositoryUpkeep {
 
     private func prune(_ taken: [VolumeSet], isRetry: Bool) throws {
         let view = try session.volumeView()
-        var (isNeeded, failures) = (false, [any Error]())
+        var (deleted, failures) = ([BackupName](), [any Error]())
         do { try ImageBackups(place.vault, view, session).collect(schedule) } catch {
             failures.append(error)
         }
-        for group in view.volumeGroups where group.isOnline(view.machines) {
-            guard taken.contains(group.data) || isRetry && group.wantsBackups(hasTarget: true)
-            else { continue }
-            do { isNeeded = try expire(group) || isNeeded } catch { failures.append(error) }
+        let groups = view.volumeGroups.filter {
+            $0.isOnline(view.machines)
+                && (taken.contains($0.data) || isRetry && $0.wantsBackups(hasTarget: true))
         }
-        if isNeeded || isRetry && failures.isEmpty, case let names = try listed(), !names.isEmpty {
-            // Where nothing can be deleted, restic's exclusive lock would stay and block all backups.
-            try place.vault.checkDeletion()
-            let unlisted = try place.repository.snapshots().filter {
-                schedule.forgets($0.backup, listed: names)
+        let former = groups.isEmpty ? [] : try formerSets(in: view)
+        for group in groups {
+            let replaced = former.filter {
+                $0.isRelated(to: group.data) && $0.volumes.allSatisfy(group.data.volumes.contains)
             }
-            try place.repository.prune(forgetting: unlisted)
+            do { try expire(group, replacing: replaced, &deleted) } catch { failures.append(error) }
+        }
+        if deleted.contains(where: \.isInRepository) || isRetry && failures.isEmpty {
+            try forget(deleted)
         }
         if let failure = failures.first { throw failure }
     }
 
-    /// Returns whether that has left snapshots without an index.
-    private func expire(_ group: VolumeGroup) throws -> Bool {
+    /// The sets of volumes that have backups and are no group any more, as when a unit has gained a volume.
+    private func formerSets(in view: ClusterView) throws -> [VolumeSet] {
+        var labels = Set(view.volumeGroups.map(\.data.backupLabel))
+        return try schedule.own(BackupName.volumePrefixes.flatMap(place.vault.list))
+            .filter { place.vault.canOpen($0) && labels.insert($0.label).inserted }
+            .compactMap { try place.vault.intactIndex($0)?.data }
+    }
+
+    /// The backups of a former set count together with those of the group that has all its volumes.
+    private func expire(
+        _ group: VolumeGroup, replacing former: [VolumeSet], _ deleted: inout [BackupName]
+    ) throws {
         let policy = group.backup ?? BackupPolicy()
-        let expired = schedule.expired(
-            try place.vault.backups(of: group.data),
-            Retention(newest: policy.keep, days: policy.keepDays))
-        guard try expired.isEmpty || !session.lossHistory(of: group).holdsRetention else {
-            return false
+        let retention = Retention(newest: policy.keep, days: policy.keepDays)
+        let own = try place.vault.backups(of: group.data)
+        var expired = schedule.expired(own, retention)
+        for older in try former.map(place.vault.backups) {
+            expired += schedule.expired(own + older, retention).filter(older.contains)
         }
+        guard try expired.isEmpty || !session.lossHistory(of: group).holdsRetention else { return }
         let incomplete = try place.vault.incomplete(BackupName.partsPrefix + group.data.backupLabel)
         for name in expired + incomplete.filter(schedule.isAbandoned) {
             try place.vault.delete(name)
+            deleted.append(name)
         }
-        return expired.contains(where: \.isInRepository)
+    }
+
+    /// Deletes the snapshots of these backups, and those that earlier runs have left without an index.
+    private func forget(_ deleted: [BackupName]) throws {
+        let names = try listed()
+        guard !names.isEmpty else { return }
+        // Where nothing can be deleted, restic's exclusive lock would stay and block all backups.
+        try place.vault.checkDeletion()
+        let unlisted = try place.repository.snapshots().filter {
+            deleted.contains($0.backup) || schedule.forgets($0.backup, listed: names)
+        }
+        try place.repository.prune(forgetting: unlisted)
     }
 }
