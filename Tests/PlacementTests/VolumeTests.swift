@@ -383,7 +383,7 @@ extension ControllerHarness {
         let text =
             "[Container]\nImage=a:\(version)\n[X-Martlet]\nFile=:/site:rw\n\(options)\n"
             + RelativeMount(site, at: "/site", .owner, mountPoints: []).unitText
-        try cluster.set("web@.service", .init(Edition(text, restarts: 0), target: .running))
+        try cluster.set("web@.service", .init(.init(text, restarts: 0), target: .running))
         try cluster.wait(60)
     }
 

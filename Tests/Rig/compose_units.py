@@ -164,7 +164,7 @@ def test_a_file_that_outgrows_its_unit_becomes_a_volume():
     folder = create("grown", {"app": {"command": WAIT, "user": "1000", "volumes": ["./list:/list"]}}, {"list": "1"})
     for size in (1, 200_000, 3_000_000):
         (folder / "list").write_text("x" * size)
-        compose(folder, "up", "--timeout", "90s")
+        compose(folder, "up", "--yes", "--timeout", "90s")
         assert compose(folder, "exec", "app", "stat", "-c", "%s %u", "/list").stdout == f"{size} 1000\n"
     compose(folder, "down", "--volumes", "--yes")
 

@@ -12,8 +12,7 @@ extension TestVolume {
         let (tree, volume) = (
             MountTree(root + "/local"), try MountVolume(root + "/db", isFile: false)
         )
-        var merge = MountMerge(local: try tree.list(), sent: volume.sent)
-        merge.compare(with: try merge.edits.map { try volume.entry(at: $0.local.path) })
+        let merge = try volume.merge(tree.list(), sent: volume.sent)
         let edits = merge.accepted(choice)
         try volume.change(edits.map(\.present), to: edits.map(\.local), reader: tree.reader)
         try volume.record(sent: tree.list())
@@ -96,6 +95,21 @@ extension TestVolume {
         _ = try holder.output?.read(upTo: 1)
         try volume.sh(#"printf '2\0' >local/a"#)
         #expect(try volume.up().conflicts == ["a"])
+    }
+
+    @Test func aJournalIsNotPutBesideALiveDatabase() throws {
+        let volume = try TestVolume.deployed(#"printf '1\0' >a.db"#)
+        try volume.sh(#"printf '2\0' | tee db/a.db local/a.db-wal"#)
+        #expect(try volume.up(.replace).conflicts == ["a.db-wal"])
+        #expect(try volume.sh("ls db") == "a.db")
+    }
+
+    @Test func aRollbackTakesAConfigurationBack() throws {
+        let volume = try TestVolume.deployed("echo bad | tee a b")
+        try volume.sh("echo written >db/b; mkdir old; echo good | tee old/a old/b")
+        try MountVolume(volume.root + "/db", isFile: false).follow(MountTree(volume.root + "/old"))
+        #expect(try volume.sh("cat db/a db/b") == "good written")
+        #expect(try volume.up().accepted(.keep).map(\.local.path) == ["a"])
     }
 
     @Test func aLinkInTheVolumeIsNotFollowed() throws {

@@ -38,7 +38,10 @@ package struct ComposeUpVerb: Verb {
     @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
     package var removeOrphans = false
     @Flag(help: "Do not wait for the deployment.") package var noBlock = false
-    @Flag(help: "Do not ask before a service starts without a volume that it has now.")
+    @Flag(
+        help:
+            "Do not ask before a service starts without a volume that it has now, or gets a new one."
+    )
     package var yes = false
     @Option(
         help: ArgumentHelp(
@@ -59,9 +62,11 @@ package struct ComposeUpVerb: Verb {
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
         // A build can take long, so whatever else can fail comes first.
-        try confirm(draft.plan(isQuiet: false), session)
+        let preview = try draft.plan(isQuiet: false)
+        try confirm(preview, session)
         let question = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
         let mounts = try MountDelivery(draft.localVolumes, client, question)
+        try mounts.confirmCreations(in: preview, isAgreed: yes || dryRun)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         let plan = try begin(&draft, mounts, client)
         show(plan, of: project, session)
@@ -69,7 +74,14 @@ package struct ComposeUpVerb: Verb {
             if session.isJSON { session.print(json(plan, project.name, [])) }
             return
         }
-        if plan.record.isActive { try client.follow(plan.record) }
+        do { if plan.record.isActive { try client.follow(plan.record) } } catch {
+            if !mounts.editedServices.isEmpty {
+                session.note(
+                    "the files that were sent to volumes may stay there; correct them, and run 'up' again"
+                )
+            }
+            throw error
+        }
         // The first write to a mount may have come after the comparison, and kept the old files.
         let late = try MountDelivery(mounts.latent, client, question)
         if !late.editedServices.isEmpty {
@@ -102,6 +114,7 @@ package struct ComposeUpVerb: Verb {
         if !plan.writes.isEmpty {
             client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
         }
+        try mounts.markAsSent()
         return plan
     }
 

@@ -20,7 +20,10 @@ struct MountDelivery {
         let mount: Mount
         let local: [MountEntry]
         let calls: MountCalls
-        let edits: [MountMerge.Edit]
+        var sent: [MountEntry] = []
+        var edits: [MountMerge.Edit] = []
+        /// It has edits, also ones that an interrupted command has sent.
+        var restarts = false
     }
 
     /// Those that travel with their units, and that nothing has written to so far.
@@ -34,7 +37,7 @@ struct MountDelivery {
 
     /// The services that get new files.
     var editedServices: Set<String> {
-        Set(updates.filter { !$0.edits.isEmpty }.flatMap(\.mount.services))
+        Set(updates.filter(\.restarts).flatMap(\.mount.services))
     }
 
     /// An empty or missing path says nothing about the volume: most checkouts lack the data.
@@ -105,14 +108,26 @@ struct MountDelivery {
         }
         var merge = MountMerge(local: local, sent: sent)
         guard !merge.edits.isEmpty else { return }
-        merge.compare(with: try calls.inspect(merge.edits.map(\.local)))
+        if sent.isEmpty, question.given != .replace,
+            !view.isRelativeMount(mount.volume, ofProject: client.name)
+        {
+            session.note(
+                "the volume of '\(mount.shownPath.printable)' has data of its own, so it gets only "
+                    + "what you change here from now on")
+            return updates.append(Update(mount: mount, local: local, calls: calls))
+        }
+        let edited = merge.edits.count
+        merge.compare(with: try calls.inspect(merge.inquiries))
         let edits = merge.accepted(try question.choice(for: merge, of: mount))
         if edits.count < merge.edits.count {
             session.note(
                 "the volume stays without \(Formatting.count(merge.edits.count - edits.count, "local change")) "
                     + "of '\(mount.shownPath.printable)'")
         }
-        updates.append(Update(mount: mount, local: local, calls: calls, edits: edits))
+        updates.append(
+            Update(
+                mount: mount, local: local, calls: calls, sent: sent, edits: edits,
+                restarts: !edits.isEmpty || merge.edits.count < edited))
     }
 
     // MARK: Sending
@@ -128,8 +143,26 @@ struct MountDelivery {
 
     func send(for plan: DeploymentPlan) throws(CommandError) {
         for (mount, local) in creations { try create(mount, local, for: plan) }
+        for update in updates where !update.edits.isEmpty {
+            try update.calls.send(update.edits, from: update.mount.tree, local: update.sent)
+        }
+    }
+
+    /// Comes after the deployment is stored, so that the next command restarts the services otherwise.
+    func markAsSent() throws(CommandError) {
         for update in updates {
-            try update.calls.send(update.edits, from: update.mount.tree, local: update.local)
+            try update.calls.send([], from: update.mount.tree, local: update.local)
+        }
+    }
+
+    /// A deployed service may have run on several machines without the folder.
+    func confirmCreations(in plan: DeploymentPlan, isAgreed: Bool) throws(CommandError) {
+        let deployed = Set(plan.entries.filter { $0.stored != nil }.map(\.service.name))
+        for (mount, _) in creations where !deployed.isDisjoint(with: mount.services) {
+            try session.confirm(
+                isAgreed,
+                "copy '\(mount.shownPath.printable)' into a volume, which keeps "
+                    + "\(Formatting.names(mount.services)) on one machine")
         }
     }
 

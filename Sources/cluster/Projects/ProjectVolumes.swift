@@ -131,6 +131,14 @@ extension ClusterView {
         }
     }
 
+    /// False for a volume that an earlier release has deployed, or that no unit has.
+    package func isRelativeMount(_ volume: UnitVolume, ofProject project: String) -> Bool {
+        (projects[project]?.services ?? []).contains { service in
+            RelativeMount.all(in: UnitFile(desiredStates[service.unit]?.text ?? ""))
+                .contains { $0.volume == volume }
+        }
+    }
+
     /// Those with a current copy. A volume that is new, or of a global service, has no record.
     package func machines(with volume: UnitVolume, ofProject project: String) -> [String] {
         let records = (volumes ?? []).filter { $0.namespace == project && $0.volume == volume }

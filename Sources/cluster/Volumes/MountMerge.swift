@@ -15,10 +15,12 @@ package struct MountMerge: Equatable, Sendable {
         package let local: MountEntry
         fileprivate let sent: MountEntry
         package fileprivate(set) var present: MountEntry
+        /// It may be the journal of a database that the service has changed, or of one that runs here.
+        fileprivate var mayBeJournal = false
 
         /// A database may hold its writes in another file for as long as it has this one open.
         fileprivate var isConflict: Bool {
-            present.content != sent.content || present.isOpen && present.isBinary
+            mayBeJournal || present.content != sent.content || present.isOpen && present.isBinary
                 || present.exists && local.exists && present.isDirectory != local.isDirectory
         }
 
@@ -31,6 +33,8 @@ package struct MountMerge: Equatable, Sendable {
     package private(set) var edits: [Edit]
     /// The volume has no record of a deployment: it began empty, or was imported.
     private let isFirst: Bool
+    /// The binary files whose names begin those of edited ones, as "a.db" does "a.db-wal".
+    private var databases: [MountEntry] = []
 
     package init(local: [MountEntry], sent: [MountEntry]) {
         let index = { (entries: [MountEntry]) in Dictionary(entries.map { ($0.path, $0) }) { $1 } }
@@ -42,15 +46,35 @@ package struct MountMerge: Equatable, Sendable {
                 local: new[path] ?? missing, sent: old[path] ?? missing, present: missing)
             return edit.local.matches(edit.sent) ? nil : edit
         }
+        let starts = edits.filter(\.local.isBinary).flatMap { MountMerge.starts(of: $0.local.path) }
+        databases = Set(starts).sorted().compactMap { old[$0] }.filter(\.isBinary)
     }
 
-    /// Takes the volume's entry for each of `edits`, and drops those that it has already.
+    private static func starts(of path: String) -> [String] {
+        path.indices.filter { "-._".contains(path[$0]) }.map { String(path[..<$0]) }
+    }
+
+    /// The entries whose state in the volume `compare` needs.
+    package var inquiries: [MountEntry] { edits.map(\.local) + databases }
+
+    /// Takes the volume's entry for each of `inquiries`, and drops the edits that it has already.
     package mutating func compare(with present: [MountEntry]) {
+        let live = Set(
+            zip(databases, present.dropFirst(edits.count))
+                .filter { $0.content != $1.content || $1.isOpen }.map { $0.0.path })
         edits = zip(edits, present).compactMap { edit, entry in
             var edit = edit
             edit.present = entry
+            edit.mayBeJournal =
+                edit.local.isOpen
+                || edit.local.isBinary && !live.isDisjoint(with: MountMerge.starts(of: entry.path))
             return entry.matches(edit.local) ? nil : edit
         }
+    }
+
+    /// The edits of text files that the service has left alone.
+    package var textEdits: [Edit] {
+        edits.filter { !$0.isDisputed && $0.sent.isFile && !$0.isBinary }
     }
 
     /// The paths that both sides have changed.
@@ -63,7 +87,9 @@ package struct MountMerge: Equatable, Sendable {
 
     /// False if the service has written a binary file that is in conflict. A mixture of two versions
     /// of a database is neither.
-    package var mayReplace: Bool { !edits.contains { $0.isConflict && $0.present.isBinary } }
+    package var mayReplace: Bool {
+        !edits.contains { $0.mayBeJournal || $0.isConflict && $0.present.isBinary }
+    }
 
     /// Nil if the operator has to choose.
     package var obviousChoice: Choice? {
@@ -75,7 +101,7 @@ package struct MountMerge: Equatable, Sendable {
     package func accepted(_ choice: Choice) -> [Edit] {
         if choice == .replace, mayReplace { return edits }
         let isDatabase = edits.contains { $0.isConflict && $0.isBinary }
-        return edits.filter { !$0.isDisputed && (!isDatabase || $0.sent.isFile && !$0.isBinary) }
+        return isDatabase ? textEdits : edits.filter { !$0.isDisputed }
     }
 }
 

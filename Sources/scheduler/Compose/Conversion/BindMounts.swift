@@ -10,7 +10,7 @@ struct BindMounts {
         case volume(UnitVolume)
         /// A folder that is empty or missing, and that no service writes to.
         case emptyFolder
-        /// It is too large to travel, and only read by services whose images are built from it.
+        /// It is too large to travel, and the images of its services are built from it.
         case nothing
     }
 
@@ -122,6 +122,7 @@ struct BindMounts {
         if !exists,
             let other = services.first(where: { $0.isGlobal || $0.options.isOn("Ephemeral") })
         {
+            if services.allSatisfy({ isBuilt($0, from: path) }) { return .nothing }
             throw place.error(
                 "\(tooLarge(path)), and '\(other.name)' does not stay with a volume; copy it into "
                     + "the image with 'build'")
@@ -167,7 +168,8 @@ struct BindMounts {
         case .nothing:
             messages.warn(
                 "\(tooLarge(path)), and is not mounted; the service has what its build copies from "
-                    + "there", at: place)
+                    + "there" + (isWritable(path) ? ", and loses what it writes there" : ""),
+                at: place)
         case .emptyFolder:
             messages.warn("'\(name)' is empty or missing, so an empty folder is mounted", at: place)
         case .volume(let volume) where inputs.volumes.contains(volume): break

@@ -42,6 +42,9 @@ package struct MountCopies {
                 let copy = try MountCopy(of: mount, files: user.link, in: folder, root: root)
                 try copy.add(user)
                 source = copy.source
+            } else {
+                try MountVolume(place.data, isFile: mount.isFile)
+                    .follow(MountTree(user.link, isFile: mount.isFile))
             }
             try prepare(source)
             try Paths.remove(user.link)

@@ -144,14 +144,15 @@ struct MountCopy {
     private func merge() throws {
         let tree = MountTree(data)
         let volume = try MountVolume(place.data, isFile: place.name.isStateDirectory)
-        var merge = MountMerge(local: try tree.list(), sent: seed.filter(\.exists))
-        merge.compare(with: try merge.edits.map { try volume.entry(at: $0.local.path) })
-        if merge.conflicts.isEmpty {
+        if let merge = try? volume.merge(tree.list(), sent: seed.filter(\.exists)),
+            merge.conflicts.isEmpty
+        {
             try volume.change(
                 merge.edits.map(\.present), to: merge.edits.map(\.local), reader: tree.reader)
         } else {
             try Paths.make(place.unmerged)
             try Paths.rename(data, to: "\(place.unmerged)/\(Hex.id(Loop.seed()))")
+            MountHelper.report(place.unmergedWarning)
         }
         try discard()
     }
@@ -179,4 +180,9 @@ extension VolumeName {
 extension VolumePlace {
     /// The directory for copies of a relative mount whose writes conflict with the volume's.
     var unmerged: String { folder + "/unmerged" }
+
+    var unmergedWarning: String {
+        "two containers made different first writes during an update, and those of one are in "
+            + "'\(unmerged)'. Take what you need, and delete that"
+    }
 }

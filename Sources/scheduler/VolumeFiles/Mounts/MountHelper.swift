@@ -51,7 +51,7 @@ package enum MountHelper {
         }
     }
 
-    private static func report(_ message: String) {
+    static func report(_ message: String) {
         try? FileDescriptor(borrowing: 2).writeAll(
             Array("\(VolumeFailure.prefix)\(message)\n".utf8))
     }
@@ -82,12 +82,11 @@ package enum MountHelper {
         }
         switch call {
         case .sent:
-            if try Paths.exists(place.unmerged) {
-                report(
-                    "two containers made different first writes during an update, and those of one "
-                        + "are in '\(place.unmerged)'. Take what you need, and delete that")
-            }
-            try output.writeAll(MountListing(entries: volume.sent).encoded)
+            if try Paths.exists(place.unmerged) { report(place.unmergedWarning) }
+            // An entry without content tells an empty volume from one with files of unknown origin.
+            let sent =
+                try Paths.open(place.data).names().isEmpty ? [MountEntry(path: ".")] : volume.sent
+            try output.writeAll(MountListing(entries: sent).encoded)
         case .inspect:
             let entries = try listing().map { try volume.entry(at: $0.path) }
             try output.writeAll(MountListing(entries: entries).encoded)

@@ -31,6 +31,9 @@ package struct MountTree {
                     followsLinks ? MountTree.resolved(location(of: path)) : location(of: path)
                 return try MountEntry(path, named: place, in: FileDescriptor(borrowing: AT_FDCWD))
             }
+            guard entry.exists || !path.contains("\u{FFFD}") else {
+                throw VolumeFailure("the name of '\(location(of: path))' is not UTF-8")
+            }
             guard entry.exists, entry.content != MountEntry.special else { continue }
             entries.append(entry)
             if entry.isDirectory { open += try children(path + "/") }

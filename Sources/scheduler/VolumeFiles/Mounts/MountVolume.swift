@@ -41,6 +41,23 @@ struct MountVolume {
         }
     }
 
+    func merge(_ local: [MountEntry], sent: [MountEntry]) throws -> MountMerge {
+        var merge = MountMerge(local: local, sent: sent)
+        merge.compare(with: try merge.inquiries.map { try entry(at: $0.path) })
+        return merge
+    }
+
+    /// Gives the text files that no service has changed the content that a starting unit carries, so
+    /// that a rollback takes a bad configuration back.
+    func follow(_ attached: MountTree) throws {
+        let sent = sent
+        let edits = try merge(attached.list(), sent: sent).textEdits
+        guard !edits.isEmpty else { return }
+        try change(edits.map(\.present), to: edits.map(\.local), reader: attached.reader)
+        try record(
+            sent: sent.map { old in edits.first { $0.local.path == old.path }?.local ?? old })
+    }
+
     /// Turns each entry of `old` into that of `new`. `reader` supplies the files' content in their order.
     func change(
         _ old: [MountEntry], to new: [MountEntry],
