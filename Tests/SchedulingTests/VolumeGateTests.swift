@@ -63,6 +63,24 @@ struct VolumeGateTests {
         #expect(harness.takeJobs() == ["start db.service"])
     }
 
+    /// The watch has not delivered what the store has by now.
+    @Test(arguments: [
+        (AssignmentTarget.running, UInt64(1), true), (.gone, 1, false), (.running, 0, false),
+    ])
+    mutating func aNewLockCountsOnlyWithAValidAssignment(
+        _ target: AssignmentTarget, cluster: UInt64, opens: Bool
+    ) {
+        let unit = "db.service"
+        harness.assign(unit, "[Service]\nStateDirectory=db\n[X-Martlet]\nExclusive=yes")
+        harness.reply(.renewFenceLease, .done)
+        harness.reply(.lock(unit), .done)
+        let stored = Assignment(target: target, volumes: [VolumeGrant(cluster: cluster)])
+        harness.reply(.lock(unit), .pairs([AgentHarness.pair(unit, stored)]))
+        if !opens { harness.wait(3) }
+        harness.reply(.renewFenceLease, .done)
+        #expect((harness.gates[unit] != nil) == opens)
+    }
+
     @Test func theFileKeepsItsFormat() {
         let stamp: [UInt8] = [
             10, 2, 100, 98, 16, 1, 24, 1, 32, 5, 49, 1, 0, 0, 0, 0, 0, 0, 0, 58, 10,

@@ -194,7 +194,7 @@ package struct Agent: Core {
         case .readMachines: register(at: now) { $0.handleRecords(reply, at: now, &$1) }
         case .claimMachineID: register(at: now) { $0.handleLease(reply, at: now, &$1) }
         case .renewFenceLease, .grantFenceLease: fence.handleLease(reply, at: now, &effects)
-        case .lock(let unit): fence.handleLock(unit, reply, at: now, &effects)
+        case .lock(let unit): handleLock(reply, of: unit, at: now)
         case .unlock(let unit): handleUnlock(unit)
         case .readSecret(let unit): handleSecret(reply, of: unit, at: now)
         case .pinImage(let unit): handlePin(reply, of: unit)
