@@ -40,7 +40,9 @@ final class AgentHost {
     func send(_ event: LedgerEvent) { if !world.scenario.hasUsers { driver.send(.ledger(event)) } }
 
     func measureVolumes() {
-        process.after(.seconds(2)) { [unowned self] in driver.send(.volumes(node.inventory)) }
+        process.after(.seconds(2)) { [unowned self] in
+            driver.send(.volumes(world.database?.inventory(of: node) ?? node.inventory))
+        }
     }
 
     func reportHealth(of unit: String) {

@@ -40,7 +40,7 @@ final class LeaderHost {
         switch effect {
         case .store(let effect): store.perform(effect)
         case .survey:
-            if let report = world.application?.storeReport { answer(.surveyed(report)) }
+            if world.scenario.controllers != [.volumes] { answer(.surveyed(world.storeReport)) }
         case .readLog(let call, _): answer(.answered(call, .lines([])))
         case .connect(let call, let address, _):
             let host = String(address.prefix { $0 != ":" })
@@ -64,5 +64,27 @@ final class LeaderHost {
                 SystemKeys.bans + unit.utf8, current[unit].map { BanRecord(machines: $0).encoded })
         }
         process.after(.seconds(2)) { [unowned self] in publishBans() }
+    }
+}
+
+extension World {
+    var members: ArraySlice<Node> { nodes.prefix(nodes.count < 3 ? 1 : 3) }
+
+    /// What `StoreSurvey` would find.
+    var storeReport: StoreReport {
+        let leader = store.unavailableSince == nil ? members.first(where: \.isConnected) : nil
+        return StoreReport(
+            members.map { node in
+                var status = StatusResponse(
+                    header: ResponseHeader(clusterID: store.clusterID), name: node.name)
+                status.role = node === leader ? .leader : .follower
+                status.leaderID = UInt64(leader?.number ?? 0)
+                var member = StoreReport.Member(
+                    id: UInt64(node.number), name: node.name,
+                    response: node.isConnected
+                        ? .status(status, at: node.name) : .unreachable("timeout"))
+                member.peerAddress = "\(node.record.address):2380"
+                return member
+            })
     }
 }

@@ -75,7 +75,7 @@ final class ApplicationTrial {
 
     // MARK: The store
 
-    var members: ArraySlice<Node> { world.nodes.prefix(world.nodes.count < 3 ? 1 : 3) }
+    var members: ArraySlice<Node> { world.members }
 
     private func followQuorum() {
         let had = exchange(
@@ -84,28 +84,10 @@ final class ApplicationTrial {
         if hasQuorum, !had { world.faultInjector.openStore() }
     }
 
-    /// What `StoreSurvey` would find.
-    var storeReport: StoreReport {
-        let leader = world.store.unavailableSince == nil ? members.first(where: \.isConnected) : nil
-        return StoreReport(
-            members.map { node in
-                var status = StatusResponse(
-                    header: ResponseHeader(clusterID: world.store.clusterID), name: node.name)
-                status.role = node === leader ? .leader : .follower
-                status.leaderID = UInt64(leader?.number ?? 0)
-                var member = StoreReport.Member(
-                    id: UInt64(node.number), name: node.name,
-                    response: node.isConnected
-                        ? .status(status, at: node.name) : .unreachable("timeout"))
-                member.peerAddress = "\(node.record.address):2380"
-                return member
-            })
-    }
-
     /// The view as a command reads it.
     var surveyedView: ClusterView {
         var view = view
-        view.store = storeReport
+        view.store = world.storeReport
         return view
     }
 

@@ -63,7 +63,16 @@ final class SimulatedDatabase {
         else { return world.fail("the unit runs on \(node.name) with a stale or empty copy") }
         if content != history.latest { world.count(\.losses) }
         (chosen, replacedIn) = ([], nil)
-        node.disk.current = history.append(to: content)
+        node.disk.current = history.append(to: content, at: world.clock)
+    }
+
+    /// A copy keeps the times of its files.
+    func inventory(of node: Node) -> VolumeInventory {
+        var inventory = node.inventory
+        for index in inventory.volumes.indices {
+            inventory.volumes[index].modified = history.times[node.disk.current ?? 0]
+        }
+        return inventory
     }
 
     func diskChanged(on node: Node) {
