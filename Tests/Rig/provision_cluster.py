@@ -280,5 +280,21 @@ def test_a_reset_member_leaves_and_joins_again():
     assert sh("n3", "cat /srv/application; test ! -e /etc/site") == "data"
 
 
+@slow
+@destructive
+def test_a_removed_member_that_boots_again_starts_no_unit():
+    text = "[Service]\nExecStart=touch /run/old\nRemainAfterExit=yes\n[X-Fleet]\nGlobal=yes\n"
+    (FOLDER / "old.service").write_text(text)
+    martlet("unit", "start", FOLDER / "old.service")
+    until("n2 runs it", lambda: sh("n2", "find /run -maxdepth 1 -name old"))
+    rig("crash", "n2")
+    until("it is removed", lambda: martlet("machine", "remove", "n2", "--yes", code=None).returncode == 0)
+    rig("start", "n2")
+    until("it knows", lambda: (join_state("n2") or {}).get("state") == "removed")
+    assert node("n2", "systemctl", "is-active", "martlet-scheduler", "martlet-store@n2", check=False).returncode != 0
+    sh("n2", "test -e /var/lib/martlet/scheduler/old.service; test ! -e /run/old")
+    until("health warns", lambda: "machine-removed" in (problem_kinds() or ()))
+
+
 if __name__ == "__main__":
     main(__doc__, globals(), cluster=FOUR)
