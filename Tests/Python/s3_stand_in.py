@@ -56,7 +56,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def refusal(self, body, query):
         found = AUTHORIZATION.fullmatch(self.headers.get("Authorization", ""))
         if self.server.is_down:
-            return 503, "ServiceUnavailable"
+            # The gateway in front of a bucket gives no code.
+            return 503, ""
+        if self.server.busy_for:
+            self.server.busy_for -= 1
+            return 503, "SlowDown"
         if self.fault not in (None, "cut"):
             return self.fault
         if not found or found[1] != KEY_ID:
@@ -170,6 +174,8 @@ class Bucket(http.server.ThreadingHTTPServer):
         self.objects, self.is_down, self.page = {}, False, 3
         # One request in so many fails; 0 for none.
         self.fails_every, self.kinds = fails_every, FAULTS
+        # So many of the next requests fail.
+        self.busy_for = 0
         # The methods that the credentials may not use.
         self.refused = set()
         self.requests = self.faults = self.received = 0

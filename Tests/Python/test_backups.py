@@ -131,9 +131,13 @@ def test_a_bucket_that_fails_every_other_request(folder):
         martlet("backup", "get", "latest", "--offline", site.cluster, "--output", f"{folder}/copy")
         assert server.objects == {name: pathlib.Path(folder, "copy").read_bytes()}
 
+        # That outlasts the patience with a wrong endpoint.
+        server.fails_every, server.busy_for = 0, 7
+        assert offline_names(site.cluster) == [name]
+
         # A listing of more than 200 pages.
         server.objects |= {aged(name, hours): b"" for hours in range(1, 210)}
-        server.fails_every, server.page, server.refused = 0, 1, {"DELETE"}
+        server.page, server.refused = 1, {"DELETE"}
         name = site.run("--now", code=1)["taken"]
         assert site.run(code=1)["taken"] is None and list(site.problems()) == ["backup-not-deleted"]
         server.refused = set()

@@ -74,6 +74,9 @@ package struct BucketRefusal: Equatable, Sendable {
             || Self.transientCodes.contains(code ?? "")
     }
 
+    /// A proxy or a wrong server gives no S3 error code.
+    var isFromBucket: Bool { code != nil }
+
     package var isMissingObject: Bool { status == 404 && code != "NoSuchBucket" }
 
     package var failure: StorageFailure {

@@ -2,7 +2,7 @@ package import Base
 
 /// Decides when a failed request is repeated.
 ///
-/// A server that has not served anything yet may be the wrong one, and is given up within seconds.
+/// A server that has not answered as a bucket may be the wrong one, and is given up within seconds.
 package struct BucketRetries: Equatable, Sendable {
     private var backoff: Backoff
     private var hasServed = false
@@ -19,7 +19,7 @@ package struct BucketRetries: Equatable, Sendable {
         backoff.reset()
     }
 
-    /// The server has completed a request, or sent a part of an object.
+    /// The server has completed a request, sent a part of an object, or asked for another attempt.
     package mutating func served() { hasServed = true }
 
     /// The pause before the next attempt; nil if the failure counts as lasting.

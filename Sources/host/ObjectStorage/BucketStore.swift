@@ -121,6 +121,7 @@ final class BucketStore: ObjectStore {
                 let refusal = BucketRefusal(status: status, body: body)
                 if case .delete = method, refusal.isMissingObject { return .succeeded }
                 guard refusal.isTransient else { throw refusal.failure }
+                if refusal.isFromBucket { retries.served() }
                 return .transient(refusal.failure)
             }
         }
