@@ -135,6 +135,14 @@ struct GenerationTests {
         #expect(record.generation > 5 && bench.copies.contains("diverged m2"))
     }
 
+    @Test func theWritesOfAVanishedVolumeAreNotSaidToBeKept() throws {
+        report("m1", .owned, 5, exists: false)
+        bench.run()
+        bench.submit(try bench.request.promote(from: nil).0)
+        bench.run()
+        #expect(bench.problems.contains { $0.hasSuffix("no machine of the cluster has them") })
+    }
+
     @Test func onlyABindingWithoutARecordBeginsAGeneration() throws {
         var table = GrantTable()
         table.cluster = 1

@@ -16,9 +16,9 @@ struct LostDataTests {
         LossHistory(of: try bench.request.single, bench.view.volumeTransfers)
     }
 
-    private func prune() {
+    private func prune() throws {
         bench.commit(
-            VolumePruning(VolumeAddress("db", namespace: nil), on: nil, in: bench.view).writes)
+            try VolumePruning(VolumeAddress("db", namespace: nil), on: nil, in: bench.view).writes)
         bench.run()
     }
 
@@ -43,9 +43,10 @@ struct LostDataTests {
                 "/var/lib/.martlet-copies/db/copy-\(Hex.id(loss.copy))/data"))
         bench.apply(.machine("m1", MachineRecord(id: "installed again")))
         bench.run()
-        #expect(bench.losses.map { $0.cause.hasSuffix("no machine of the cluster has them") } == [true])
+        #expect(
+            bench.losses.map { $0.cause.hasSuffix("no machine of the cluster has them") } == [true])
         #expect(try history().holdsRetention)
-        prune()
+        try prune()
         #expect(try kinds == [] && !history().holdsRetention)
     }
 
@@ -56,9 +57,9 @@ struct LostDataTests {
         #expect(bench.copies == ["diverged m2", "standby m3"])
         #expect(bench.losses.map(\.command) == ["martlet volume promote db --from m2"])
         #expect(try bench.request.promote(from: "m2").1.id == good)
-        prune()
+        try prune()
         #expect(kinds == [] && bench.copies == ["standby m3"])
-        #expect(try history().beganAgain.count == 1)
+        #expect(try history().losses.count == 1)
     }
 
     @Test(arguments: [false, true])
@@ -77,6 +78,29 @@ struct LostDataTests {
             bench.view.volumeTransfers.copies.filter { $0.role == .diverged }.map(\.id) == [good])
     }
 
+    @Test func theOriginalDataIsOfferedBeforeWhatReplacedIt() throws {
+        bench.apply(.machine("m3", nil))
+        bench.run()
+        let good = bench.view.volumeTransfers.copies[0].id
+        for _ in 0..<2 { empty() }
+        #expect(try kinds.count == 2 && bench.request.promote(from: "m2").1.id == good)
+    }
+
+    @Test func noCopyIsDeletedWhileTheNewestIsUnknown() throws {
+        bench.run()
+        bench.submit(try bench.request.promote(from: "m2").0)
+        bench.run()
+        #expect(bench.losses.map(\.command) == ["martlet volume prune db"])
+        var record = try bench.request.group.records[0]
+        record.doubt = "'m3' has not reported"
+        bench.apply(.volume(record, isStored: true))
+        #expect(bench.losses.map(\.command) == ["martlet volume list"])
+        #expect(throws: RequestError.self) { try prune() }
+        #expect(throws: RequestError.self) {
+            try VolumeRemoval(VolumeAddress("db", namespace: nil), on: "m1", in: bench.view)
+        }
+    }
+
     @Test func goingBackEndsThatLossAndReportsTheNext() throws {
         bench.run()
         empty()
@@ -92,8 +116,8 @@ struct LostDataTests {
         let first = bench.time - 1
         for _ in 0..<20 { empty() }
         #expect(kinds.count == problems && bench.copies.count <= 4)
-        #expect(try history().beganAgain.count == 16 && history().beganAgain[0] == first)
-        prune()
+        #expect(try history().losses.count == 16 && history().losses[0].since == first)
+        try prune()
         #expect(kinds == [])
     }
 
@@ -103,6 +127,6 @@ struct LostDataTests {
             VolumeFreshStart(volume: request.volume, lastIntact: 5, beganAgain: 9)
         ])
         let history = LossHistory(of: request.single, bench.view.volumeTransfers, found: found)
-        #expect(history.holdsRetention && history.beganAgain == [5])
+        #expect(history.holdsRetention && history.losses.map(\.since) == [5])
     }
 }

@@ -39,7 +39,7 @@ extension ClusterView {
                 "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
                 + (copy.map { "those writes are \(place(of: $0, data))" }
                     ?? "no machine of the cluster has them")
-            return warning(id, .writesLost, data.name, cause, run: prune)
+            return warning(id, .writesLost, data.name, cause, run: deleting(data, by: prune))
         }
         let (source, command) = remedy(forEmptied: data, copy)
         let cause =
@@ -49,9 +49,14 @@ extension ClusterView {
 
     private func remedy(forEmptied data: VolumeSet, _ copy: VolumeCopy?) -> (String, String) {
         if let copy {
+            let offered = volumeTransfers.copiesBeforeFreshStarts(of: data).first {
+                $0.machine == copy.machine
+            }
             return (
                 "its copy from \(copy.date) is \(place(of: copy, data))",
-                data.command("promote") + " --from \(copy.machine.shellWord)"
+                copy != offered
+                    ? "martlet volume list"
+                    : data.command("promote") + " --from \(copy.machine.shellWord)"
             )
         }
         return volumeTransfers.backup(of: data)?.time ?? 0 > 0
@@ -65,7 +70,16 @@ extension ClusterView {
             "diverged/\(copy.machine)/\(data.name)/\(Hex.id(copy.id))", .volumeDiverged, data.name,
             "has a diverged copy from \(copy.date), which may have writes that the current one lacks; "
                 + "it is \(place(of: copy, data))",
-            run: data.command("prune") + " --machine \(copy.machine.shellWord)")
+            run: deleting(data, by: data.command("prune") + " --machine \(copy.machine.shellWord)"))
+    }
+
+    /// A copy may be the best that is left while the current one is lost or in doubt.
+    private func deleting(_ data: VolumeSet, by command: String) -> String {
+        let isSafe = (volumes ?? []).filter { !$0.abandoned && data.contains($0) }.allSatisfy {
+            $0.doubt.isEmpty && machines.has($0.machine, id: $0.machineID)
+                && !$0.hasVanished(machines)
+        }
+        return isSafe ? command : "martlet volume list"
     }
 
     private func place(of copy: VolumeCopy, _ data: VolumeSet) -> String {
@@ -88,10 +102,12 @@ extension ClusterView {
                     !isExpected(volume, on: machine)
                 else { return nil }
                 let name = volume.fullName(in: current.namespace)
+                let removal =
+                    "martlet volume remove \(name.shellWord) --machine \(machine.shellWord)"
                 return warning(
                     "diverged/\(machine)/\(name)", .volumeDiverged, name,
-                    "is in use on '\(current.machine)', and '\(machine)' has other data under that name",
-                    run: "martlet volume remove \(name.shellWord) --machine \(machine.shellWord)",
+                    "is recorded on '\(current.machine)', and '\(machine)' has other data under that name",
+                    run: deleting(current.data, by: removal),
                     after: Limits.standbySlack)
             }
         }

@@ -60,11 +60,14 @@ struct LossUpkeep {
         for undone in draft.transfers.losses(of: data) where undone.copy == promoted.id {
             draft.change(undone) { $0.accepted = true }
         }
+        let hasVanished = draft.records(of: data, on: operation.source).allSatisfy {
+            $0.hasVanished(draft.view.machines)
+        }
         add(
             VolumeLoss(
                 id: operation.id, kind: .lostWrites, data: data, machine: operation.source,
                 since: promoted.time, until: max(promoted.time, lastWrite(before: operation)),
-                copy: aside, successor: operation.target))
+                copy: hasVanished ? 0 : aside, successor: operation.target))
     }
 
     /// Exclusive units have stopped about when their machine went offline.

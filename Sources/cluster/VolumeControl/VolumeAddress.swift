@@ -35,6 +35,18 @@ package struct VolumeAddress: CustomStringConvertible {
         return record.flatMap { $0.volume?.fullName(in: $0.namespace) }
     }
 
+    /// No copy is singled out for deletion until it is known which is the newest.
+    func checkCertain(in view: ClusterView) throws(RequestError) {
+        guard
+            let record = view.volumes?.first(where: {
+                matches($0) && !$0.abandoned && !$0.doubt.isEmpty
+            })
+        else { return }
+        throw .failed(
+            "cannot delete a copy of '\(self)': the store was restored, and \(record.doubt). Try 'martlet health'"
+        )
+    }
+
     /// Whether an import makes this volume. A name that may be a slip for another does not count.
     package func isNew(in view: ClusterView) -> Bool {
         twin(in: view) == nil && view.volumes?.contains { matches($0) && !$0.abandoned } != true

@@ -12,7 +12,10 @@ package struct VolumePruning {
     private let losses: [VolumeLoss]
 
     /// With `machine`, it covers only the copies there, and the losses whose data they have.
-    package init(_ address: VolumeAddress, on machine: String?, in view: ClusterView) {
+    package init(_ address: VolumeAddress, on machine: String?, in view: ClusterView)
+        throws(RequestError)
+    {
+        try address.checkCertain(in: view)
         copies = view.volumeTransfers.copies.filter {
             [.diverged, .previous].contains($0.role) && machine ?? $0.machine == $0.machine
                 && address.volume(in: $0.contents) != nil

@@ -21,6 +21,7 @@ package struct VolumeRemoval {
     package init(_ address: VolumeAddress, on machine: String?, in view: ClusterView)
         throws(RequestError)
     {
+        if machine != nil { try address.checkCertain(in: view) }
         let isChosen = { (name: String) in machine ?? name == name }
         let named = (view.volumes ?? []).filter(address.matches)
         let kept = view.volumeTransfers.copies.filter {

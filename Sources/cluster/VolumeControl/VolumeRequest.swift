@@ -146,7 +146,8 @@ package struct VolumeRequest {
         let found =
             machine == nil
             ? view.volumeTransfers.standby(of: single)
-            : there.first { $0.role != .standby } ?? there.first
+            : view.volumeTransfers.copiesBeforeFreshStarts(of: single).first(where: there.contains)
+                ?? there.first { $0.role != .standby } ?? there.first
         guard let copy = found else {
             throw refusal(
                 "promote",

@@ -18,9 +18,6 @@ package struct LossHistory: Equatable, Sendable {
             losses.contains { !$0.accepted }
             || transfers.copies(of: data).contains { $0.role == .diverged }
     }
-
-    /// For each fresh start, when the earlier files were last seen, in nanoseconds since 1970.
-    package var beganAgain: [UInt64] { losses.filter { $0.kind == .beganAgain }.map(\.since) }
 }
 
 extension VolumeGroup {
@@ -48,6 +45,11 @@ extension VolumeInventory {
 }
 
 extension VolumeTransfers {
+    /// Oldest first. That has the original data, and the others only what was made in its place.
+    package func copiesBeforeFreshStarts(of data: VolumeSet) -> [VolumeCopy] {
+        losses(of: data).filter { !$0.accepted && $0.kind == .beganAgain }.compactMap(copy(with:))
+    }
+
     /// The copy that has the missing data; nil if none is left.
     package func copy(with loss: VolumeLoss) -> VolumeCopy? {
         copies(of: loss.contents).first { $0.id == loss.copy }

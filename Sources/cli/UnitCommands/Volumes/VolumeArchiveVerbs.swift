@@ -65,6 +65,7 @@ package struct VolumeImportVerb: Verb {
                 The archive is unpacked and checked beside the volume. Only then do the units restart \
                 on it, and what they had is set aside as 'diverged'. A volume that does not exist is \
                 made as by 'martlet volume create', on the machine of --machine if that is given. \
+                That is a podman volume: to fill a new StateDirectory=, run 'martlet unit load' first. \
                 Needs the permission for 'martlet machine shell'.
                 """)
     }
@@ -122,7 +123,8 @@ package struct VolumeImportVerb: Verb {
         }
         try client.create(creation, owner: owner ?? "", isTrusted: trust, next: next)
         client.report(
-            creation.operation, "created '\(address)' on '\(creation.machine)' from the archive")
+            creation.operation,
+            "created the podman volume '\(address)' on '\(creation.machine)' from the archive")
     }
 
     private func openArchive(_ session: CommandContext) throws(CommandError) -> Source {

@@ -16,7 +16,7 @@ package struct VolumeCreateVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "create", "Make an empty volume before any unit has it.",
+            "create", "Make an empty podman volume before any unit has it.",
             more: """
                 The units that name it then start on its machine. Without a namespace, it joins that \
                 of the first such unit. A volume that exists is left as it is. To fill a new volume, \
@@ -44,7 +44,7 @@ package struct VolumeCreateVerb: Verb {
                     "created": .bool(isNew),
                 ]),
                 or: (isNew
-                    ? "created '\(address)' on '\(machine)'"
+                    ? "created the podman volume '\(address)' on '\(machine)'"
                     : "'\(address)' exists on '\(machine)' already").printable)
         }
         if let home = address.home(in: client.view) { return report(home, false) }

@@ -166,8 +166,9 @@ package struct VolumePruneVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let view = try VolumeClient(session, for: name).view
-        let pruning = VolumePruning(
-            VolumeAddress(name, namespace: session.namespace), on: machine, in: view)
+        let pruning = try CommandError.mapping(
+            VolumePruning(
+                VolumeAddress(name, namespace: session.namespace), on: machine, in: view))
         guard !pruning.writes.isEmpty else {
             if machine == nil { _ = try VolumeClient(session, for: name).request(name, on: nil) }
             throw .failed(
