@@ -140,7 +140,10 @@ import UnitFiles
         ),
         ("restart: 'on-failure:3'", "service 'web': the limit on restarts has no effect"),
         ("volumes: ['/var/run/docker.sock:/s']", "service 'web': Docker's socket shows only"),
-        ("volumes: ['./nginx.conf:/a']", "'./nginx.conf' does not exist, so nothing is mounted"),
+        (
+            "volumes: ['./nginx.conf:/a:ro']",
+            "'./nginx.conf' is empty or missing, so an empty folder is mounted"
+        ),
     ]
 
     @Test(arguments: warnings) func whatHasNoEffectIsReportedWithItsLine(keys: String, text: String)

@@ -141,11 +141,23 @@ import UnitFiles
     }
 
     @Test func differentPathsNeverShareAVolume() throws {
-        let paths = ["./a/b", "./a.b", "./ab", "./a b", "../ab", "~/ab", "./volume", "."]
+        let paths = ["./a/b", "./a.b", "./ab", "./a b", "../../ab", "~/ab", "./volume", "."]
         let keys = paths.enumerated().map { "'\($1):/\($0)/data'" }.joined(separator: ", ")
         let unit = try Converted(web: "volumes: [\(keys)]").unit()
         let names = UnitSpec(unit.text, of: unit.name).withLatentVolumes.volumes.map(\.name)
         #expect(names.count == paths.count && names.allSatisfy { $0.hasPrefix("shop.") })
+    }
+
+    @Test func twoSpellingsOfAPathShareAVolumeUnlessEachHasOne() throws {
+        let volumes = { (mounts: String, known: [UnitVolume]) in
+            let unit = try Converted(
+                web: "volumes: [\(mounts)]", inputs: .init(volumes: Set(known))
+            ).unit()
+            return UnitSpec(unit.text, of: unit.name).volumes
+        }
+        let apart = try volumes("'../x:/a'", []) + volumes("'~/x:/b'", [])
+        #expect(try volumes("'../x:/a', '~/x:/b'", []).count == 1)
+        #expect(try volumes("'../x:/a', '~/x:/b'", apart) == apart)
     }
 
     @Test func whatIsTooLargeToTravelIsCopiedIntoAVolume() throws {

@@ -55,7 +55,11 @@ struct BindMounts {
         }
     }
 
-    subscript(path: String) -> Use { uses[path] ?? .nothing }
+    /// An earlier release gave "~/a" and "../a" a volume each, even if they were one path.
+    subscript(path: String, as name: String) -> Use {
+        let (use, own) = (uses[path] ?? .nothing, volume(named: name, for: path))
+        return use.volume != own && inputs.volumes.contains(own) ? .volume(own) : use
+    }
 
     func shown(_ path: String) -> String {
         let shown = workstation.display(path)

@@ -24,7 +24,7 @@ extension ServiceConverter {
                     "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'",
                     mount.node)
                 try addVolume(whole, mount)
-            case .local(let path, _): try convert(mount, local: path)
+            case .local(let path, let name): try convert(mount, local: path, name: name)
             case .host(let path): try convert(mount, host: path)
             case .tmpfs: try convert(tmpfs: mount)
             case .image(let image):
@@ -107,8 +107,8 @@ extension ServiceConverter {
 
     // MARK: Paths of the workstation
 
-    private func convert(_ mount: Mount, local path: String) throws {
-        let (use, target) = (context.bindMounts[path], Path.resolve(mount.target))
+    private func convert(_ mount: Mount, local path: String, name: String) throws {
+        let (use, target) = (context.bindMounts[path, as: name], Path.resolve(mount.target))
         var mountPoints: [String] = []
         switch use {
         case .nothing: break
