@@ -45,6 +45,14 @@ import Testing
         #expect(counters.losses == 1 && counters.suggestedCommands == 0)
     }
 
+    /// The replaced source returns while the unit's lock is free.
+    @Test(arguments: [
+        "automaticPromotion,starting,power,target,0", "promotion,done,lateRestore,leader,0",
+    ])
+    func aFreeLockStartsNoReplacedCopy(_ words: String) {
+        #expect(run(Transfer.matching(words)).losses == 1)
+    }
+
     @Test func operationsSurviveAllFaultsAtOnce() {
         var total = ClusterSimulation.Counters()
         for seed in UInt64(1)...4 { total += run(Transfer.matching("random"), seed: seed) }

@@ -1,9 +1,6 @@
 internal import Base
 internal import ClusterModel
-internal import Placement
 internal import Records
-internal import UnitFiles
-internal import Volumes
 internal import Wire
 
 /// Lets a unit with data use a new lock only if the store still assigns it to this machine.
@@ -17,21 +14,24 @@ extension Agent {
         if case .pairs(let pairs) = reply {
             let isValid = mayWrite(unit, under: Assignment(stored: pairs.first?.value))
             reply = isValid ? .done : .failed(nil, "its copy may have been replaced")
-        } else if reply.failure == nil, hasStamps(unit) {
+        } else if reply.failure == nil, !stamps(of: unit).isEmpty {
             let key = SystemKeys.assignments(of: machine) + unit.utf8
             return effects.append(.store(.call(.lock(unit), .get(key), .standard)))
         }
         fence.handleLock(unit, reply, at: now, &effects)
     }
 
+    /// The unit's file cannot tell: an order to stop replaces it while the unit still runs.
+    private func stamps(of unit: String) -> [VolumeStamp] {
+        volumeGate.ledger.stamps.filter { $0.units.contains(unit) }
+    }
+
     private func mayWrite(_ unit: String, under assignment: Assignment?) -> Bool {
-        let ledger = volumeGate.ledger
         guard let assignment else {
             // A unit that a restored store does not know goes on, unless another copy could have taken over.
-            let volumes = reconciler.runtimeOptions(of: unit)?.volumes ?? []
-            return volumes.allSatisfy { ledger.stamp(of: $0)?.followers.isEmpty != false }
+            return stamps(of: unit).allSatisfy(\.followers.isEmpty)
         }
         return assignment.target != .gone
-            && assignment.volumes.allSatisfy { $0.cluster == ledger.cluster }
+            && assignment.volumes.allSatisfy { $0.cluster == volumeGate.ledger.cluster }
     }
 }
