@@ -226,12 +226,6 @@ CURLcode ccurl_session_upload(CURL *easy, const char *url, int file, long size, 
     return code;
 }
 
-bool ccurl_session_sign(CURL *easy, const char *scope, const char *key_id, const char *secret) {
-    return curl.easy_setopt(easy, CURLOPT_AWS_SIGV4, scope) == CURLE_OK &&
-           curl.easy_setopt(easy, CURLOPT_USERNAME, key_id) == CURLE_OK &&
-           curl.easy_setopt(easy, CURLOPT_PASSWORD, secret) == CURLE_OK;
-}
-
 long ccurl_session_status(CURL *easy) {
     long status = 0;
     curl.easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);

@@ -57,10 +57,6 @@ CURLcode ccurl_session_upload(CURL *easy, const char *url, int file, long size, 
                               size_t (*take)(char *, size_t, size_t, void *), void *context,
                               long *status, void *error);
 
-// Signs the following requests with AWS Signature Version 4. `scope` is as in CURLOPT_AWS_SIGV4(3).
-// False if this libcurl cannot sign.
-bool ccurl_session_sign(CURL *easy, const char *scope, const char *key_id, const char *secret);
-
 // The status of the response whose body is being received.
 long ccurl_session_status(CURL *easy);
 
