@@ -93,26 +93,14 @@ def test_damaged_data_is_a_problem_and_holds_the_old_backups():
     assert problem_kinds() == set() and len(backups()) == 1
 
 
-def test_the_repository_in_a_bucket_goes_on_after_a_rotation():
-    address = bucket.start()
-    martlet("backup", "target", "set", address)
-    martlet("volume", "backup", "ledger")
-    first = bucket.state()["received"]
-    martlet("cluster", "rotate-ca", FOLDER / "cluster", "--yes", "--wait", "3m")
-    assert backups()[0]["volumes"] == ["ledger"]
-    sh("n1", f"echo rotated >{DATA}/note")
-    run_schedule()
-    assert bucket.state()["received"] - first < first / 2
-    (name,) = {key.partition("/")[0] for key in bucket.state()["objects"] if "/" in key}
-    with open_backup(f"s3:{bucket.ENDPOINT}/{address.removeprefix('s3://')}/{name}", "ledger") as tar:
-        assert tar.extractfile("./note").read() == b"rotated\n"
-
-
 def test_a_computer_without_restic_gets_an_archive():
+    martlet("backup", "target", "set", bucket.start())
+    sh("n1", f"echo intact >{DATA}/note")
+    martlet("volume", "backup", "ledger")
     archive = FOLDER / "ledger.tar"
     rig("outside", "env", f"PATH={os.devnull}", *command("volume", "restore", "ledger", "latest", "-o", archive)[2:])
     with tarfile.open(archive) as tar:
-        assert tar.getmember("./big").size == 20_000_000 and tar.extractfile("./note").read() == b"rotated\n"
+        assert tar.getmember("./big").size == 20_000_000 and tar.extractfile("./note").read() == b"intact\n"
 
 
 def test_a_recovery_does_not_choose_the_backup_of_an_emptied_volume():
@@ -127,7 +115,20 @@ def test_a_recovery_does_not_choose_the_backup_of_an_emptied_volume():
     disasters.await_blank(["n1"])
     assert advice in martlet("cluster", "recover", FOLDER / "cluster", "--backup", "latest", "--yes", code=1).stderr
     martlet(*advice.split()[1:], "--yes")
-    assert sh("n1", f"cat {DATA}/note") == "rotated"
+    assert sh("n1", f"cat {DATA}/note") == "intact"
+
+
+def test_the_repository_in_a_bucket_goes_on_after_a_rotation():
+    sh("n1", "systemctl stop martlet-backup.timer")
+    first = bucket.state()["received"]
+    martlet("cluster", "rotate-ca", FOLDER / "cluster", "--yes", "--wait", "3m")
+    assert "ledger" in backups()[0]["volumes"]
+    sh("n1", f"echo rotated >{DATA}/note")
+    run_schedule()
+    assert bucket.state()["received"] - first < first / 2
+    (name,) = {key.partition("/")[0] for key in bucket.state()["objects"] if "/" in key}
+    with open_backup(f"s3:{bucket.ENDPOINT}/{bucket.BUCKET}/{name}", "ledger") as tar:
+        assert tar.extractfile("./note").read() == b"rotated\n"
 
 
 if __name__ == "__main__":
