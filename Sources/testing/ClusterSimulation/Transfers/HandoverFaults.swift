@@ -87,6 +87,7 @@ final class HandoverFaults {
         if plan?.step ?? 0 == 0 || operation.phase == .failed {
             world.fail("without a fault, the operation is \(operation.activity)")
         }
+        armed = nil
         world.stop()
     }
 
