@@ -145,10 +145,10 @@ enum IterationRule {
 enum ServiceRule {
     /// Programs that people run, not systemd.
     static let tools: Set = ["martlet", "martlet-simulate", "martlet-load", "martlet-container"]
-    /// Units without a program of ours; examples and the units of Container Linux start what they like.
+    /// Units that are named after no program. Examples and the units of Container Linux start what they like.
     static let companions: Set = [
         "martlet-backup", "martlet-backup-volumes", "martlet-drain", "martlet-haproxy",
-        "martlet-update-fallback",
+        "martlet-stand-in", "martlet-update-fallback",
     ]
 
     static func violations(units: [SourceFile], programs: [String]) -> [String] {

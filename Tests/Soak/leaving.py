@@ -70,10 +70,11 @@ def use(*numbers):
 @contextlib.contextmanager
 def frozen(name, *groups):
     pid = (rig_folder() / name / "pid").read_text().split()[0]
+    node_root = f"/proc/{pid}/root"
 
     def set_state(state):
         for group in groups:
-            with open(f"/proc/{pid}/root/sys/fs/cgroup/{group}/cgroup.freeze", "w") as file:
+            with open(f"{node_root}/sys/fs/cgroup/{group}/cgroup.freeze", "w") as file:
                 file.write(state)
 
     set_state("1")
