@@ -4,6 +4,7 @@ import EventLoop
 import Scheduling
 import SystemdBus
 import UnitFiles
+import VolumeFiles
 
 /// Keeps the `FenceGate` of each exclusive unit in the kernel, with nft(8).
 final class GateShell {
@@ -13,7 +14,7 @@ final class GateShell {
     /// A file for each unit names its table, because the tables outlive this process.
     private let folder: String
     private let isEnabled: Bool
-    private let program = FileStamp(of: CommandLine.arguments[0])
+    private let program = FileStamp(of: SchedulerPrograms.own)
     private var deadlines: [String: Instant] = [:]
     private var groups: [String: String] = [:]
     /// The units for which nft runs, and whether it has to run again.
@@ -46,7 +47,7 @@ final class GateShell {
         if group != nil, deadlines[unit] != nil { write(unit) }
     }
 
-    var isProgramReplaced: Bool { FileStamp(of: CommandLine.arguments[0]) != program }
+    var isProgramReplaced: Bool { FileStamp(of: SchedulerPrograms.own) != program }
 
     /// The gates stay, unless the program was replaced: an earlier release would not renew them.
     func close(then done: @escaping () -> Void) {
