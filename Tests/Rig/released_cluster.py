@@ -14,8 +14,7 @@ from nodes import rig_folder
 from released_disks import FIXTURES, replaced_state, unpack
 from released_project import await_file, await_health, await_service, copies, volume
 from releases import FOLDER, martlet, query, sh, small_bundle
-from volume_copies import follow_manual
-from volume_copies import kept_copies
+from volume_copies import follow_manual, kept_copies
 
 FIXTURE = FIXTURES / "3a990213" / "cluster.tar.xz"
 DIRECTORY = FOLDER / "cluster"
