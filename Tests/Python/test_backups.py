@@ -131,7 +131,7 @@ def test_a_bucket_that_fails_every_other_request(folder):
         martlet("backup", "get", "latest", "--offline", site.cluster, "--output", f"{folder}/copy")
         assert server.objects == {name: pathlib.Path(folder, "copy").read_bytes()}
 
-        # That outlasts the patience with a wrong endpoint.
+        # That outlasts the retries for a wrong endpoint.
         server.fails_every, server.busy_for = 0, 7
         assert offline_names(site.cluster) == [name]
 

@@ -1,6 +1,6 @@
 internal import Base
 
-/// Tells a cluster that was founded anew from one that was restored. Both have a new store ID.
+/// Tells a newly founded cluster from a restored one. Both have a new store ID.
 package struct Founding: Equatable, Sendable {
     /// The ID of the store; 0 if it is unknown.
     package var cluster: UInt64
