@@ -338,6 +338,18 @@ def test_it_works_after_a_reboot_without_the_store():
 
 
 @slow
+def test_containers_move_to_the_subnet_that_a_restored_plan_gives_their_machine():
+    subnet = b"10.24.99.0/24"
+    # A NetworkPeer with only its subnet. The leader fills in the rest.
+    pair = (b"\0network/plan/peers/n2", bytes([0x12, len(subnet)]) + subnet)
+    martlet("store", "put", "--base64", *(base64.b64encode(part).decode() for part in pair))
+    until("'db' has a new address", lambda: instance("db")["container_address"].startswith("10.24.99."))
+    until("no container is left in the old one", lambda: sh("n2", "ip route | grep -c 'dev podman-'") == "1")
+    await_page("n1", "app", "db", "production")
+    await_health()
+
+
+@slow
 def test_a_worker_cannot_write_the_plan():
     for key in ("plan/peers/n2", "machines/n1"):
         encoded = base64.b64encode(f"\0network/{key}".encode()).decode()

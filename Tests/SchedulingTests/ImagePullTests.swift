@@ -47,6 +47,25 @@ import Wire
         #expect(harness.pulls[Self.unit] == "web:1")
     }
 
+    @Test(arguments: [false, true])
+    mutating func aNewSubnetRestartsOnlyContainers(whilePulling: Bool) {
+        harness.assign("plain.service")
+        harness.run("plain.service")
+        assign("web@" + Self.digests[0])
+        let change = Agent.Event.subnetChanged(units: [Self.unit, "plain.service", "gone.service"])
+        if whilePulling { harness.send(change) }
+        pulled(nil)
+        harness.run(Self.unit)
+        if !whilePulling { harness.send(change) }
+        pulled(nil)
+        harness.run(Self.unit, through: ["deactivating", "activating", "active"])
+        harness.wait(10)
+        #expect(
+            harness.takeJobs() == [
+                "start plain.service", "start \(Self.unit)", "restart \(Self.unit)",
+            ])
+    }
+
     @Test mutating func aFailedPullStopsNothing() {
         assign("web@" + Self.digests[0])
         pulled(nil)

@@ -7,7 +7,7 @@ package import UnitFiles
 /// systemd reloads once, and only then are units started.
 ///
 /// Invariants:
-/// - A running unit is stopped only if its assignment says so, to restart it with a new unit file,
+/// - A running unit is stopped only if its assignment says so, to restart it with new files,
 ///   or because it is unhealthy. A file that is taken back before the restart causes none.
 /// - A unit that is only loaded may be started by systemd (a dependency, a timer, a socket) and is
 ///   left running.
@@ -179,6 +179,12 @@ package struct Reconciler: Equatable, Sendable {
 
     /// Unit files were changed outside of `plan`; systemd reloads before anything else happens.
     package mutating func requireReload() { mustReload = true }
+
+    /// The unit's files are written again, and it restarts as it does with a new unit file.
+    package mutating func reinstall(_ name: String) {
+        guard entries[name]?.installed != nil else { return }
+        change(name) { ($0.installed, $0.oldProcess, $0.due) = (0, nil, .zero) }
+    }
 
     /// The units last seen neither inactive nor failed.
     package var running: [String] { names.filter { entries[$0]!.state.isRunning } }

@@ -86,7 +86,7 @@ package struct HostNetwork: Sendable {
     private var formerSubnet: String? {
         guard let range = plan.range, let own = plan.subnet(of: machine) else { return nil }
         return facts.bridgeSubnets.first { $0 != own && range.hasSubnet($0) }.map {
-            "containers still run in its former subnet \($0); reboot this machine"
+            "containers still run in its former subnet \($0); if that lasts, reboot this machine"
         }
     }
 

@@ -89,6 +89,7 @@ package struct Agent: Core {
         case .network(let isReady):
             record.hasNetwork = isReady
             effects.append(.publish(registration.key, record.encoded))
+        case .subnetChanged(let units): moveToNewSubnet(units)
         case .load(let load):
             record.load = MachineLoad(load)
             effects.append(.publish(registration.key, record.encoded))
@@ -175,6 +176,15 @@ package struct Agent: Core {
     }
 
     // MARK: Events
+
+    /// The former subnet may be another machine's now, which its containers would make unreachable.
+    private mutating func moveToNewSubnet(_ units: [String]) {
+        for unit in units where reconciler.runtimeOptions(of: unit)?.runsContainers == true {
+            effects.log(.notice, "moving '\(unit)' to this machine's new subnet")
+            reconciler.reinstall(unit)
+            planSoon()
+        }
+    }
 
     private mutating func handle(_ event: StoreEvent<Call>, at now: Instant) {
         switch event {

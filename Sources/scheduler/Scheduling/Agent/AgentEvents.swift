@@ -14,6 +14,8 @@ extension Agent {
         case image(ImageEvent)
         case health(String, Reconciler.Health)
         case network(isReady: Bool)
+        /// These units were installed while the machine had another subnet, as in a recovery.
+        case subnetChanged(units: [String])
         case load(Machine.Load)
         case volumes(VolumeInventory)
         case ledger(LedgerEvent)

@@ -2,6 +2,7 @@ import Client
 import Daemon
 import DaemonMain
 import EventLoop
+import NetworkModel
 import Placement
 import Scheduling
 import TLS
@@ -34,6 +35,8 @@ final class AgentShell {
     private var admission = Admission.admitted
     private var wasRegistered = false
     private var hasNetwork: Bool
+    /// The subnet with which the installed units were last compared.
+    private var checkedSubnet: AddressRange?
 
     init(_ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log) throws(StartFailure)
     {
@@ -157,7 +160,13 @@ final class AgentShell {
     }
 
     private func checkNetwork() {
-        guard (UnitAddresses.subnet != nil) != hasNetwork else { return }
+        let subnet = UnitAddresses.subnet
+        if let subnet, subnet != checkedSubnet {
+            checkedSubnet = subnet
+            let units = installer.containers.addresses.units(outside: subnet)
+            runner.send(.subnetChanged(units: units))
+        }
+        guard (subnet != nil) != hasNetwork else { return }
         hasNetwork.toggle()
         runner.send(.network(isReady: hasNetwork))
     }

@@ -13,7 +13,7 @@ struct ContainerFiles {
     /// An environment file for each unit with `Image=`. It survives a reboot, so that the unit can start
     /// without the store and the registry.
     private let images: String
-    private let addresses: UnitAddresses
+    let addresses: UnitAddresses
     private let generator: QuadletGenerator
     /// Nil for a user's scheduler, which cannot read what containers write.
     private let scheduler: String?

@@ -9,11 +9,14 @@ struct UnitAddresses {
     /// An environment file for each unit, which the other units of its Pod can read too.
     private let variables: String
     private let publicPorts: String
+    /// A file for each unit holds the subnet that the machine had when the unit was installed.
+    private let subnets: String
 
     init(_ options: Options, runtimeDirectory: String) {
         numbers = options.data + "/.addresses"
         variables = runtimeDirectory + "/addresses"
         publicPorts = runtimeDirectory + "/public"
+        subnets = runtimeDirectory + "/subnets"
     }
 
     /// Nil unless this machine is on the container network.
@@ -23,8 +26,10 @@ struct UnitAddresses {
 
     /// Nil if the unit needs no address, or the machine has none to give.
     func assign(to unit: UnitName, _ file: UnitFile) throws -> UnitAddress? {
-        guard let subnet = UnitAddresses.subnet, UnitAddress.isWanted(by: file, of: unit) else {
-            guard UnitAddresses.subnet != nil || !UnitAddress.isRequired(by: file) else {
+        let subnet = UnitAddresses.subnet
+        try write(subnet.map { [$0.description] } ?? [], of: unit.description, in: subnets)
+        guard let subnet, UnitAddress.isWanted(by: file, of: unit) else {
+            guard subnet != nil || !UnitAddress.isRequired(by: file) else {
                 throw QuadletGenerator.Failure(
                     description:
                         "it uses its own address (status.podIP), but this machine is not on the "
@@ -44,13 +49,19 @@ struct UnitAddresses {
         return UnitAddress(subnet[number].description, in: subnet.podmanNetwork)
     }
 
+    func units(outside subnet: AddressRange) -> [String] {
+        ((try? SmallFile.names(in: subnets)) ?? []).filter { unit in
+            UnitInstaller.text(at: "\(subnets)/\(unit)").map { $0 != "\(subnet)\n" } ?? false
+        }
+    }
+
     func open(_ ports: [PortRange], of unit: String) throws(SmallFile.Fault) {
         try write(ports.map(\.description), of: unit, in: publicPorts)
     }
 
     func remove(_ unit: String) throws(SmallFile.Fault) {
         try release(unit)
-        try open([], of: unit)
+        for folder in [publicPorts, subnets] { try write([], of: unit, in: folder) }
     }
 
     private func release(_ unit: String) throws(SmallFile.Fault) {
