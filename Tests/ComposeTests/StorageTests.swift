@@ -169,7 +169,43 @@ import UnitFiles
             try Converted(web: "deploy: {mode: global}, volumes: ['./site:/a']", files: files)
         }
         #expect(message.hasPrefix("compose.yaml:2: './site' does not fit into the 128 KiB"))
-        let built = try Converted(web: "build: site, volumes: ['./site:/a:ro']", files: files)
+        #expect(
+            [message, copied.messages].allSatisfy { $0.contains("':ro' on each of its mounts") })
+    }
+
+    @Test(arguments: [
+        "scale: 2, ports: ['1:1']", "deploy: {mode: global}", "build: Site",
+        "x-martlet: {Ephemeral: true}",
+    ])
+    func whatIsLargeAndOnlyReadIsAnImage(keys: String) throws {
+        var inputs = ComposeConversion.Inputs()
+        inputs.fileImages = ["/home/me/shop/Site": "localhost/martlet-files/site@sha256:1"]
+        let converted = try Converted(
+            web: "\(keys), volumes: ['./Site:/a b:ro'], configs: [c]",
+            "configs: {c: {file: c.sql}}",
+            files: ["Site/Dockerfile": large, "c.sql": large], inputs: inputs)
+        let unit = try converted.unit()
+        #expect(!UnitSpec(unit.text, of: unit.name).withLatentVolumes.keepsData)
+        #expect(
+            unit.localImages.map(\.repository) == ["martlet-files/site", "martlet-files/c-sql"])
+        #expect(unit.localImages.map(\.isFile) == [false, true])
+        #expect(
+            FileImage.all(in: UnitFile(unit.text)).map(\.reference) == [
+                "localhost/martlet-files/site@sha256:1", "localhost/martlet-files/c-sql",
+            ])
+    }
+
+    @Test func aVolumeOrAnEarlierReleaseRulesOutAnImage() throws {
+        let (keys, files) = ("volumes: ['./site:/a:ro']", ["site/Dockerfile": large])
+        var earlier = ComposeConversion.Inputs()
+        earlier.mountsImages = false
+        for inputs in [
+            earlier, ComposeConversion.Inputs(volumes: [UnitVolume(.podman, "shop.site")]),
+        ] {
+            try Converted(web: keys, files: files, inputs: inputs).expect(
+                "Volume=shop.site:/a:ro | !Mount=")
+        }
+        let built = try Converted(web: "build: site, \(keys)", files: files, inputs: earlier)
         #expect(built.messages.contains("is not mounted; the service has what its build copies"))
     }
 

@@ -32,6 +32,18 @@ import Wire
         #expect(view.pushedImages.tags.count == 1)
     }
 
+    @Test mutating func theFilesThatARollbackMountsAreKept() {
+        view.add(image(10, isBuild: true), as: "martlet-files/a:1")
+        view.add(image(20, isBuild: true), as: "martlet-files/a:2")
+        let text =
+            Self.text
+            + "Mount=type=image,source=localhost/martlet-files/a@\(blob(10).digest),destination=/a\n"
+        view.apply(
+            ClusterRecord.projectUnit(
+                "a:web.service", ProjectUnit(before: ProjectUnitState(text: text))))
+        #expect(collect() == [10])
+    }
+
     private static let users: [ClusterRecord] = [
         .unit("a:web.service", UnitWish(text: text)),
         .unit(

@@ -138,6 +138,25 @@ def test_relative_mounts_keep_writes_and_get_edits():
     compose(folder, "down", "--volumes", "--yes")
 
 
+def test_large_mounts_that_are_only_read_need_no_volume():
+    files = {"site/large": "x" * 200_000, "site/page": "1\n", "init.sql": "x" * 200_000}
+    keys = {"command": WAIT, "user": "1000", "volumes": ["./site:/100% $A:ro", "./init.sql:/etc/init.sql:ro"]}
+    folder = create("static", {"app": keys}, files)
+    page = folder / "site" / "page"
+    page.chmod(0o600)
+    (folder / "site" / "link").symlink_to("./page")
+    compose(folder, "up", "--timeout", "60s")
+    script = "cd /100*; cat link; stat -c %Y page; wc -c </etc/init.sql; awk '/init.sql/{print $4}' /proc/mounts"
+    *found, options = inside("static:app@1", "sh", "-c", script).split()
+    assert found == ["1", str(int(page.stat().st_mtime)), "200000"] and options.startswith("ro,"), (found, options)
+    assert volumes("static") == {}
+    page.touch()
+    assert "nothing to change" in compose(folder, "up").stdout
+    home = machine("static:app@1")
+    compose(folder, "down")
+    until("its temporary volumes are gone", lambda: "martlet-files" not in sh(home, "podman volume ls"))
+
+
 @slow
 def test_a_first_write_during_a_drain_is_kept_and_moves():
     command = ["sh", "-c", "trap 'test -e /tmp/save && echo saved >/site/last; exit 0' TERM; sleep 999 & wait"]

@@ -104,6 +104,21 @@ import Wire
         #expect(harness.takeJobs() == [])
     }
 
+    @Test(arguments: [false, true]) mutating func aStartWaitsForItsLatestFiles(pullsOwn: Bool) {
+        let own = "web@" + Self.digests[0]
+        for digest in Self.digests {
+            let files = "localhost/martlet-files/a@" + digest
+            assign(
+                "\(own)\nMount=type=image,source=\(files),destination=/a"
+                    + (pullsOwn ? "" : "\nPull=never"))
+            #expect(harness.pulls[Self.unit] == files && harness.takeJobs() == [])
+        }
+        pulled(Self.digests[1])
+        if pullsOwn { pulled(nil) }
+        #expect(harness.images[Self.unit] == (pullsOwn ? own : nil))
+        #expect(harness.takeJobs() == ["start \(Self.unit)"])
+    }
+
     @Test mutating func aRemovalDoesNotWaitForThePull() {
         assign("web@" + Self.digests[0])
         harness.assign(Self.unit, "", .gone)

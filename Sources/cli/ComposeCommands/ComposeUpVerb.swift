@@ -68,6 +68,7 @@ package struct ComposeUpVerb: Verb {
         let mounts = try MountDelivery(draft.localVolumes, client, question)
         try mounts.confirmCreations(in: preview, isAgreed: yes || dryRun)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
+        try draft.pushFiles(isDryRun: dryRun)
         let plan = try begin(&draft, mounts, client)
         show(plan, of: project, session)
         guard !dryRun, !noBlock else {

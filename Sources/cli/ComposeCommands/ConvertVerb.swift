@@ -56,6 +56,11 @@ package struct ComposeConvertVerb: Verb {
         if project.builds.contains(where: { $0.service == unit.service }) {
             lines.append("'martlet compose up' builds the image, and names it here by its digest.")
         }
+        for image in unit.localImages {
+            lines.append(
+                "'martlet compose up' pushes '\(image.shownPath.printable)' as an image, and names it here by its digest."
+            )
+        }
         if !unit.dependencies.isEmpty {
             let list = unit.dependencies.map { "\($0.service) (\($0.condition))" }.joined(
                 separator: ", ")

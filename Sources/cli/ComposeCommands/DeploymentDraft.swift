@@ -7,6 +7,7 @@ internal import EventLoop
 internal import Plans
 internal import Projects
 internal import UnitFiles
+internal import VolumeFiles
 internal import Wire
 
 /// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
@@ -24,6 +25,11 @@ struct DeploymentDraft {
     var named: Set<String>
     private var secrets: [(name: String, value: [UInt8])] = []
     private var images: [String: String] = [:]
+    private var localImages: [ComposeConversion.LocalImage] = []
+    /// The references of `localImages` by path; nil until they are pushed.
+    private var fileImages: [String: String]?
+    /// It is read once, so that a machine that comes or goes does not change what a path becomes.
+    private var mountsImages: Bool?
 
     private var session: CommandContext { client.session }
 
@@ -76,15 +82,44 @@ struct DeploymentDraft {
         }
     }
 
+    /// Pushes the large paths that are only read, unless the cluster has the same files.
+    mutating func pushFiles(isDryRun: Bool) throws(CommandError) {
+        let push = try ImagePush(session, in: project.name, collectsWhenUnused: true)
+        var references: [String: String] = [:]
+        for image in localImages where references[image.path] == nil {
+            let files = FileArchive(image.path, isFile: image.isFile, skipsGit: image.skipsGit)
+            let tag = try BlockingCalls(session).run { () throws(CommandError) in
+                try CommandError.describing(files.fingerprint)
+            }
+            let name = "localhost/\(image.repository):\(tag)"
+            let found = try push.find(name)
+            references[image.path] = found ?? name
+            guard found == nil, !isDryRun else { continue }
+            let outcome = try push.push(files: files, as: name)
+            session.note("pushed '\(image.shownPath.printable)': \(outcome.summary)")
+            references[image.path] = outcome.reference
+        }
+        fileImages = references
+    }
+
+    private mutating func inputs(_ secrets: ProjectSecrets, _ view: ClusterView)
+        -> ComposeConversion.Inputs
+    {
+        var inputs = ComposeConversion.Inputs(
+            images: images, secrets: secrets.names, volumes: view.volumes(ofProject: project.name),
+            latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
+        inputs.mountsImages = mountsImages ?? (view.forgetfulMachine == nil)
+        inputs.fileImages = fileImages ?? [:]
+        mountsImages = inputs.mountsImages
+        return inputs
+    }
+
     /// Reads the cluster, and plans. Warnings are printed unless `isQuiet`.
     mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
         let view = try client.read()
         var request = DeploymentRequest(project.name, [])
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
-        let inputs = ComposeConversion.Inputs(
-            images: images, secrets: request.secrets.names,
-            volumes: view.volumes(ofProject: project.name),
-            latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
+        let inputs = self.inputs(request.secrets, view)
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
         let conversion =
             try isQuiet ? reporting(session, convert) : project.convert(inputs, session)
@@ -95,6 +130,11 @@ struct DeploymentDraft {
         request.select(selected)
         selected = Set(request.services.map(\.name))
         localVolumes = conversion.localVolumes.filter { !selected.isDisjoint(with: $0.services) }
+        localImages = conversion.units.filter { selected.contains($0.service) }.flatMap(
+            \.localImages)
+        if let fileImages, let late = localImages.first(where: { fileImages[$0.path] == nil }) {
+            throw .failed("'\(late.shownPath.printable)' has changed meanwhile. Try again")
+        }
         let plan = try planned { () throws(PlanRefusal) in
             try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
         }

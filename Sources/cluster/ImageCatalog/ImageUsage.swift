@@ -23,14 +23,16 @@ package struct ImageUsage {
             // Instances share their image, unless it has a specifier.
             guard
                 parsed.insert([text.utf8.contains(UInt8(ascii: "%")) ? unit : owner, text])
-                    .inserted,
-                let image = UnitImage(UnitSpec(text, of: name), text: text, of: name)
+                    .inserted
             else { continue }
-            let pin = view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
-            var wanted = ImageName(image.reference)
-            if wanted.digest == nil, let pin { wanted = ImageName(wanted.reference(to: pin)) }
-            if let found = records.find(wanted, in: String(name.namespace ?? "")) {
-                units[found.key, default: []].insert(owner)
+            let file = UnitFile(text)
+            for image in UnitImage.all(UnitSpec(file, of: name), file, text: text, of: name) {
+                let pin = view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
+                var wanted = ImageName(image.reference)
+                if wanted.digest == nil, let pin { wanted = ImageName(wanted.reference(to: pin)) }
+                if let found = records.find(wanted, in: String(name.namespace ?? "")) {
+                    units[found.key, default: []].insert(owner)
+                }
             }
         }
     }

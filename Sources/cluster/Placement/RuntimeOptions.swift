@@ -15,7 +15,7 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var secrets: [String] = []
     /// The data that it must not start without.
     package private(set) var volumes: [UnitVolume] = []
-    package var image: UnitImage?
+    package var images: [UnitImage] = []
     /// Its journal may have an error of podman.
     package var runsContainers = false
 
@@ -65,7 +65,7 @@ package struct RuntimeOptions: Equatable, Sendable {
             let named = unitSpec.withLatentVolumes.volumes.map { $0.resolved(for: name) }
             volumes = named.isEmpty ? [UnitVolume(.sticky, name.description)] : named
         }
-        image = UnitImage(unitSpec, text: text, of: name)
+        images = UnitImage.all(unitSpec, file, text: text, of: name)
         runsContainers = file.settings.contains { setting in
             setting.section == "Container"
                 || setting.key.hasPrefix("ExecStart")

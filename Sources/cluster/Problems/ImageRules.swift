@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import ImageCatalog
+internal import UnitFiles
 internal import Wire
 
 extension ClusterView {
@@ -22,8 +23,9 @@ extension ClusterView {
         return problem(
             of: image, .imageLost, image.units.isEmpty ? .warning : .error,
             "has no complete copy on the machines that are online\(users)",
-            run:
-                "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
+            run: image.repository.hasPrefix(FileImage.repositoryPrefix)
+                ? "martlet compose up"
+                : "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
         )
     }
 

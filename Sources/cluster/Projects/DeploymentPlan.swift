@@ -70,7 +70,7 @@ package struct DeploymentPlan {
         previous = view.projects[request.project] ?? ProjectRecord(phase: .deployed)
         (self.view, record) = (view, previous)
         existing = view.volumes(ofProject: request.project)
-        forgetfulMachine = view.machines.filter { !$0.value.keepsMounts }.keys.min()
+        forgetfulMachine = view.forgetfulMachine
         try checkCluster()
         let judge = ServiceJudge(view)
         entries = request.services.map {
@@ -324,6 +324,9 @@ extension DeploymentPlan.Entry {
 }
 
 extension ClusterView {
+    /// A machine that neither keeps the writes to a relative mount nor mounts a `FileImage`.
+    package var forgetfulMachine: String? { machines.filter { !$0.value.keepsMounts }.keys.min() }
+
     /// Replaces the project's record if it has not changed since it was read. Nil deletes it.
     func write(_ record: ProjectRecord?, _ keys: ProjectKeys) -> GuardedWrite {
         GuardedWrite(

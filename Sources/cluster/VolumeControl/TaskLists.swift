@@ -113,16 +113,19 @@ struct TaskLists {
     }
 
     private func images(of group: VolumeGroup) -> [VolumeImage] {
-        draft.view.runningUnits(of: group).compactMap { unit in
-            guard let spec = group.specs[unit], let name = UnitName(exactly: unit),
-                let image = UnitImage(
-                    spec, text: draft.view.desiredState(of: unit)?.text ?? "", of: name)
-            else { return nil }
-            let pin = draft.view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
-            let pinned = pin.flatMap {
-                ImageReference.isDigest($0) ? ImageReference(image.reference).pinned(to: $0) : nil
+        draft.view.runningUnits(of: group).flatMap { unit -> [VolumeImage] in
+            guard let spec = group.specs[unit], let name = UnitName(exactly: unit) else {
+                return []
             }
-            return VolumeImage(unit: unit, image: pinned ?? image.reference)
+            let text = draft.view.desiredState(of: unit)?.text ?? ""
+            return UnitImage.all(spec, UnitFile(text), text: text, of: name).map { image in
+                let pin = draft.view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
+                let pinned = pin.flatMap {
+                    ImageReference.isDigest($0)
+                        ? ImageReference(image.reference).pinned(to: $0) : nil
+                }
+                return VolumeImage(unit: unit, image: pinned ?? image.reference)
+            }
         }
     }
 }

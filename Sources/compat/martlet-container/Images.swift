@@ -44,6 +44,7 @@ enum Images {
 
     static func collect(isForced: Bool) throws(Failure) {
         guard isForced || usedPercent >= ImageCollection.highPercent else { return }
+        try? removeFileVolumes()
         var collection = ImageCollection()
         for folder in unitFolders { keepImages(namedBelow: folder, &collection) }
         collection.keepImages(namedIn: ThisProcess.text(at: standbyImages) ?? "")
@@ -57,6 +58,15 @@ enum Images {
             if try Subprocess.capture(words).code == 0 {
                 ThisProcess.printError("deleted the unused image \(names.first ?? id)")
             }
+        }
+    }
+
+    /// One that a crash has left would keep its image for ever. podman refuses to remove one in use.
+    private static func removeFileVolumes() throws(Failure) {
+        for volume in try Podman.list(["volume", "ls"]) where volume["Driver"]?.text == "image" {
+            guard let name = volume["Name"]?.text, name.hasPrefix(ContainerPaths.fileVolumePrefix)
+            else { continue }
+            _ = try Subprocess.capture(Podman.command(["volume", "rm", name]))
         }
     }
 

@@ -8,6 +8,8 @@
 /// Imports: `Base`. Never: running podman, files, clocks.
 package enum ContainerPaths {
     package static let podman = "/usr/bin/podman"
+    /// How the names of the temporary volumes begin through which units mount files from an image.
+    package static let fileVolumePrefix = "martlet-files-"
     package static let runtime = "/usr/bin/crun"
     package static let helper = "/usr/lib/martlet/bin/martlet-container"
     package static let readiness = "/run/martlet-readiness"

@@ -199,7 +199,7 @@ package struct Quadlet {
         let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
             (port.isUDP ? ["/udp"] : ["", "/tcp"]).map { "\(port.container)\($0)" }
         }
-        var lines: [(section: String, line: String)] = file.settings
+        var lines: [(section: String, line: String)] = FileImage.settings(of: file)
             .filter { $0.section != "Install" && !$0.isAttachment && !$0.isAttachmentMarker }
             .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
             .compactMap(QuadletWords.protect)

@@ -19,6 +19,7 @@
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `FileOption` is a value of `File=`, and `FileMount` its content in the unit's text. `SecretMount`
 ///   is a value of `Secret=`. `QuadletAdditions` gets both into the container.
+/// - `FileImage` is a mount of files that are too large for the unit's text.
 /// - `Calendar` computes when a scheduled job is due, and `CronSchedule` translates cron's syntax.
 ///
 /// Invariants:

@@ -28,6 +28,7 @@ struct FileSource: Sendable {
     private let origin: Origin
 
     var isExternal: Bool { if case .external = origin { true } else { false } }
+    var path: String? { if case .file(let path) = origin { path } else { nil } }
 
     /// `reference` is an entry of a service's `secrets` or `configs`.
     init(_ reference: Node, in project: ComposeProject) throws {

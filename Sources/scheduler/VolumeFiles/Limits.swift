@@ -2,6 +2,8 @@ internal import Base
 
 /// The limits of copies and archives.
 enum Limits {
+    /// The hexadecimal digits of the tag of a `FileArchive`.
+    static let fingerprintDigits = 24
     /// The files, links and directories of one volume.
     static let files = 5_000_000
     /// The bytes of a frame, which may be the manifest of that many files.

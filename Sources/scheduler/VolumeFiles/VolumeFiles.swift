@@ -9,6 +9,7 @@
 /// - `Census` notices that a volume has lost all its files.
 /// - `Relay` carries rsync's protocol to the other machine's scheduler.
 /// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives.
+/// - `FileArchive` packs a large relative mount that is only read as an image.
 /// - `MountHelper` makes a volume of a relative mount that is written to, and brings local edits there.
 ///
 /// Invariants:

@@ -6,6 +6,7 @@ package import CommandBase
 internal import EventLoop
 internal import ImageCatalog
 internal import ImageFormat
+package import VolumeFiles
 internal import Wire
 
 /// Puts images into the cluster. Each call blocks until enough machines have the image.
@@ -111,6 +112,17 @@ package final class ImagePush {
         return try zip(archive.images, names).map { image, names throws(CommandError) in
             try upload(image.content, as: names) { archive.blobs }
         }
+    }
+
+    /// Pushes files of the workstation. The name's tag is their fingerprint.
+    package func push(files: FileArchive, as name: String) throws(CommandError) -> Outcome {
+        let scratch = try ScratchFolder(session)
+        defer { extendLifetime(scratch) }
+        let (folder, tag) = (scratch.path, ImageName(name).tag)
+        let path = try BlockingCalls(session).run { () throws(CommandError) in
+            try CommandError.describing { try files.write(in: folder, expecting: tag) }
+        }
+        return try push(archive: path, as: name)[0]
     }
 
     /// The value for `Image=` if the cluster has a pushed image of this name, and else nil.

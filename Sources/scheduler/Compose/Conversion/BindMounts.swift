@@ -8,9 +8,11 @@ struct BindMounts {
         case files(FileTree, UnitVolume?)
         /// It is a volume from the start.
         case volume(UnitVolume)
+        /// It is too large to travel and no service writes to it, so it is pushed as an image.
+        case image
         /// A folder that is empty or missing, and that no service writes to.
         case emptyFolder
-        /// It is too large to travel, and the images of its services are built from it.
+        /// It can neither travel nor be an image, and the images of its services are built from it.
         case nothing
     }
 
@@ -122,6 +124,7 @@ struct BindMounts {
         {
             return .files(tree, isKept && !tree.files.isEmpty ? volume : nil)
         }
+        if !isKept, canBeImage(path) { return .image }
         if !isKept, services.allSatisfy({ isBuilt($0, from: path) }) { return .nothing }
         if !exists,
             let other = services.first(where: { $0.isGlobal || $0.options.isOn("Ephemeral") })
@@ -129,9 +132,13 @@ struct BindMounts {
             if services.allSatisfy({ isBuilt($0, from: path) }) { return .nothing }
             throw place.error(
                 "\(tooLarge(path)), and '\(other.name)' does not stay with a volume; copy it into "
-                    + "the image with 'build'")
+                    + "the image with 'build'" + advice(on: path))
         }
         return .volume(volume)
+    }
+
+    private func canBeImage(_ path: String) -> Bool {
+        (users[path] ?? []).allSatisfy { inputs.canMountImage(at: $0.mount.target) }
     }
 
     private func isBuilt(_ service: Service, from path: String) -> Bool {
@@ -160,6 +167,17 @@ struct BindMounts {
         "'\(shown(path))' does not fit into the \(FileMount.limit >> 10) KiB that travel with a unit"
     }
 
+    /// A last sentence on why a large path is no image.
+    private func advice(on path: String) -> String {
+        if !inputs.mountsImages {
+            return ". With ':ro' it needs no volume, once no machine runs an earlier release or a "
+                + "scheduler with --user"
+        }
+        return canBeImage(path)
+            ? ". If it is only read, ':ro' on each of its mounts lets its services run anywhere"
+            : ". With ':ro' and no ',' in its targets, its services could run anywhere"
+    }
+
     private func report(_ use: Use, of path: String, at place: Place, _ messages: Messages) {
         let name = shown(path)
         if use.volume != nil, let other = volumes.first(where: { Path.overlap($0.path, path) }) {
@@ -168,22 +186,28 @@ struct BindMounts {
                     + "to the other; mount the same folder in both places", at: place)
         }
         switch use {
-        case .files: break
+        case .files, .image: break
         case .nothing:
             messages.warn(
                 "\(tooLarge(path)), and is not mounted; the service has what its build copies from "
-                    + "there" + (isWritable(path) ? ", and loses what it writes there" : ""),
+                    + "there" + (isWritable(path) ? ", and loses what it writes there" : "")
+                    + advice(on: path),
                 at: place)
         case .emptyFolder:
             messages.warn("'\(name)' is empty or missing, so an empty folder is mounted", at: place)
-        case .volume(let volume) where inputs.volumes.contains(volume): break
+        case .volume(let volume) where inputs.volumes.contains(volume):
+            guard !isWritable(path), !isEmpty(path), canBeImage(path) else { break }
+            messages.note(
+                "'\(name)' stays the volume '\(volume.name)', which may have data of its own. With "
+                    + "your files under another name, its services could run anywhere", at: place)
         case .volume(let volume) where isEmpty(path):
             messages.note(
                 "'\(name)' becomes the volume '\(volume.name)', an empty folder", at: place)
         case .volume(let volume):
             messages.note(
                 "'\(name)' becomes the volume '\(volume.name)', because it cannot travel with a unit. "
-                    + "'martlet compose up' copies it there, and its services stay on that machine",
+                    + "'martlet compose up' copies it there, and its services stay on that machine"
+                    + advice(on: path),
                 at: place)
         }
     }
@@ -194,7 +218,7 @@ extension BindMounts.Use {
         switch self {
         case .files(_, let volume): volume
         case .volume(let volume): volume
-        case .emptyFolder, .nothing: nil
+        case .image, .emptyFolder, .nothing: nil
         }
     }
 }

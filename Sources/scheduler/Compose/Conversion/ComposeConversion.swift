@@ -13,6 +13,10 @@ package struct ComposeConversion: Equatable, Sendable {
         package var volumes: Set<UnitVolume>
         /// The latent volumes of the project's present units.
         package var latentVolumes: Set<UnitVolume>
+        /// Every machine can mount a `FileImage`.
+        package var mountsImages = true
+        /// The reference of each `LocalImage` that was pushed, by its path.
+        package var fileImages: [String: String] = [:]
 
         package init(
             images: [String: String] = [:], secrets: [String: String] = [:],
@@ -43,6 +47,7 @@ package struct ComposeConversion: Equatable, Sendable {
         package var dependencies: [ComposeDependency]
         /// The volumes that it names and that the project does not own.
         package var externalVolumes: [String]
+        package var localImages: [LocalImage]
 
         /// Such as "web@.container".
         package var fileName: String {

@@ -10,6 +10,7 @@ final class ServiceConverter {
     var files: [(mount: FileMount, place: Place)] = []
     var relativeMounts: [RelativeMount] = []
     var externalVolumes: [String] = []
+    var localImages: [ComposeConversion.LocalImage] = []
     /// It binds a port of its machine, so two instances cannot share one.
     var hasHostPort = false
     /// It has a volume or a host path that its replicas have in common.
@@ -46,7 +47,8 @@ final class ServiceConverter {
         for (keys, reason) in ServiceKeys.ignored { ignore(keys, of: node, reason) }
         return ComposeConversion.Unit(
             service: service.name, name: name, text: try validated(as: name),
-            dependencies: service.dependencies, externalVolumes: externalVolumes)
+            dependencies: service.dependencies, externalVolumes: externalVolumes,
+            localImages: localImages)
     }
 
     /// They come last, and so override what the other keys have set. `Update=` is merged instead.

@@ -29,7 +29,7 @@ extension ServiceConverter {
             case .tmpfs: try convert(tmpfs: mount)
             case .image(let image):
                 addMount(
-                    ["type=image", "source=\(image)"], mount,
+                    ["type=image", "source=\(image)"], at: mount.target, mount.node,
                     subpath: mount.node["image"]?["subpath"]?.scalar)
             }
         }
@@ -47,10 +47,10 @@ extension ServiceConverter {
             mount.node)
     }
 
-    private func addMount(_ fields: [String], _ mount: Mount, subpath: String?) {
+    private func addMount(_ fields: [String], at target: String, _ origin: Node, subpath: String?) {
         let all =
-            fields + ["destination=\(mount.target)"] + (subpath.map { ["subpath=\($0)"] } ?? [])
-        add("Container", "Mount", UnitText.word(all.joined(separator: ",")), mount.node)
+            fields + ["destination=\(target)"] + (subpath.map { ["subpath=\($0)"] } ?? [])
+        add("Container", "Mount", UnitText.word(all.joined(separator: ",")), origin)
     }
 
     private func convert(_ mount: Mount, volume name: String) throws {
@@ -61,7 +61,8 @@ extension ServiceConverter {
             return try addVolume(name, mount)
         }
         addMount(
-            ["type=volume", "source=\(name)"] + (mount.isReadOnly ? ["ro=true"] : []), mount,
+            ["type=volume", "source=\(name)"] + (mount.isReadOnly ? ["ro=true"] : []),
+            at: mount.target, mount.node,
             subpath: subpath)
     }
 
@@ -112,6 +113,7 @@ extension ServiceConverter {
         var mountPoints: [String] = []
         switch use {
         case .nothing: break
+        case .image: mountImage(of: path, at: target, mount.node)
         case .emptyFolder:
             let folder = AttachedFile(path: "", content: nil, mode: 0o755)
             try attach(FileMount(target: target, files: [folder], isReadOnly: true), mount.node)
@@ -127,6 +129,15 @@ extension ServiceConverter {
         let access: RelativeMount.Access =
             mount.isReadOnly ? .reader : context.bindMounts.hasOneWriter(path) ? .owner : .writer
         relativeMounts.append(RelativeMount(volume, at: target, access, mountPoints: mountPoints))
+    }
+
+    private func mountImage(of path: String, at target: String, _ origin: Node) {
+        let image = ComposeConversion.LocalImage(path, context)
+        let reference = context.inputs.fileImages[path] ?? "localhost/\(image.repository)"
+        localImages.append(image)
+        addMount(
+            ["type=image", "source=\(reference)"], at: target, origin,
+            subpath: "/" + FileImage.entry)
     }
 
     /// All paths on which something is mounted in the service's container.
@@ -267,10 +278,28 @@ extension ServiceConverter {
             Path.resolve(written, in: reference.key == "secrets" ? "/run/secrets" : "/"), reference)
     }
 
+    /// False if the config fits into the unit, or cannot be an image.
+    private func mountLargeConfig(_ source: FileSource, at target: String, _ reference: Node)
+        -> Bool
+    {
+        guard let path = source.path, case .file(let size, _) = project.workstation.kind(path),
+            context.inputs.canMountImage(at: target)
+        else { return false }
+        let taken = files.reduce(0) { $0 + $1.mount.size }
+        let overhead = FileMount.size(of: AttachedFile(path: "", content: [], mode: 0))
+        guard taken + overhead + size > FileMount.limit else { return false }
+        mountImage(of: path, at: target, reference)
+        ignore(
+            ["uid", "gid", "mode"], of: reference,
+            "every user of the container can read a large config")
+        return true
+    }
+
     func convertSecretsAndConfigs() throws {
         for reference in try node.items("secrets") + node.items("configs") {
             let source = try FileSource(reference, in: project)
             let (target, isSecret) = (try target(of: reference), reference.key == "secrets")
+            if !isSecret, mountLargeConfig(source, at: target, reference) { continue }
             guard !isSecret,
                 let content = try source.content(limit: FileMount.limit, project.workstation)
             else {

@@ -120,7 +120,7 @@ extension Agent {
     {
         if let pull = jobs.pending[name]?.pull,
             assignment.target != .running
-                || RuntimeOptions(assignment.text, of: name).image != pull.image
+                || RuntimeOptions(assignment.text, of: name).images != pull.images
         {
             withdrawPull(for: name)
         }

@@ -21,7 +21,7 @@ package enum ImageEvent: Equatable, Sendable {
     case explained(String, String)
 }
 
-/// The progress of a start that waits for its image.
+/// The progress of a start that waits for its images.
 struct ImagePull {
     enum Step: Equatable {
         /// Looking for what this machine ran before.
@@ -33,10 +33,14 @@ struct ImagePull {
         case saving
     }
 
-    let image: UnitImage
+    let images: [UnitImage]
+    /// Those before this one are here.
+    let index: Int
     var step = Step.recalling
     /// The digest that this machine has found for the tag.
     var offered: String?
+
+    var image: UnitImage { images[index] }
 }
 
 /// Pulls a unit's image before it is started, so that a failed pull stops nothing.
@@ -44,8 +48,13 @@ struct ImagePull {
 /// The first machine to pull a version of a unit writes the digest to the store, and all others pull
 /// that digest. Only the digest is taken from the store, never the repository.
 extension Agent {
-    mutating func beginPull(_ image: UnitImage, for unit: String) {
-        jobs.pending[unit]?.pull = ImagePull(image: image)
+    mutating func beginPull(
+        _ images: [UnitImage], from index: Int, for unit: String, at now: Instant
+    ) {
+        guard index < images.count else { return finishStart(unit, at: now) }
+        let image = images[index]
+        jobs.pending[unit]?.pull = ImagePull(images: images, index: index)
+        if image.isMounted { return download(image.reference, for: unit, pins: false) }
         effects.append(.file(.findImage(of: unit, version: image.pinKey)))
     }
 
@@ -92,7 +101,7 @@ extension Agent {
 
     mutating func handle(_ event: ImageEvent, at now: Instant) {
         switch event {
-        case .pulled(let unit, let digest): pulled(digest, for: unit)
+        case .pulled(let unit, let digest): pulled(digest, for: unit, at: now)
         case .pullFailed(let unit, let reason):
             guard case .pulling(let image, _)? = jobs.pending[unit]?.pull?.step else { return }
             failStart(unit, "cannot pull '\(image)': \(reason)", at: now)
@@ -102,9 +111,12 @@ extension Agent {
         }
     }
 
-    private mutating func pulled(_ digest: String?, for unit: String) {
+    private mutating func pulled(_ digest: String?, for unit: String, at now: Instant) {
         guard let pull = jobs.pending[unit]?.pull, case .pulling(let image, let pins) = pull.step
         else { return }
+        if pull.image.isMounted {
+            return beginPull(pull.images, from: pull.index + 1, for: unit, at: now)
+        }
         let reference = ImageReference(image)
         guard let digest, reference.digest == nil else { return save(image, pull, for: unit) }
         // podman knows a pushed image only by its digest.

@@ -48,10 +48,7 @@ extension Agent {
             let key = SystemKeys.secrets + Array((owner + secret).utf8)
             return effects.append(.store(.call(.readSecret(unit), .getOncePermitted(key))))
         }
-        guard let image = reconciler.runtimeOptions(of: unit)?.image else {
-            return finishStart(unit, at: now)
-        }
-        beginPull(image, for: unit)
+        beginPull(reconciler.runtimeOptions(of: unit)?.images ?? [], from: 0, for: unit, at: now)
     }
 
     mutating func finishStart(_ unit: String, at now: Instant) {
