@@ -2883,7 +2883,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_stamp__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__volume_stamp__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__volume_ledger__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__scheduler__volume_ledger__field_descriptors[3] =
 {
   {
     "stamps",
@@ -2909,15 +2909,28 @@ static const ProtobufCFieldDescriptor martlet__scheduler__volume_ledger__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "notes",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__VolumeLedger, notes),
+    &martlet__volume__volume_notes__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__volume_ledger__field_indices_by_name[] = {
   1,   /* field[1] = cluster */
+  2,   /* field[2] = notes */
   0,   /* field[0] = stamps */
 };
 static const ProtobufCIntRange martlet__scheduler__volume_ledger__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descriptor =
 {
@@ -2927,7 +2940,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descriptor =
   "Martlet__Scheduler__VolumeLedger",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__VolumeLedger),
-  2,
+  3,
   martlet__scheduler__volume_ledger__field_descriptors,
   martlet__scheduler__volume_ledger__field_indices_by_name,
   1,  martlet__scheduler__volume_ledger__number_ranges,

@@ -412,6 +412,51 @@ void   martlet__volume__volume_loss__free_unpacked
   assert(message->base.descriptor == &martlet__volume__volume_loss__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__volume__volume_notes__init
+                     (Martlet__Volume__VolumeNotes         *message)
+{
+  static const Martlet__Volume__VolumeNotes init_value = MARTLET__VOLUME__VOLUME_NOTES__INIT;
+  *message = init_value;
+}
+size_t martlet__volume__volume_notes__get_packed_size
+                     (const Martlet__Volume__VolumeNotes *message)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_notes__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__volume__volume_notes__pack
+                     (const Martlet__Volume__VolumeNotes *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_notes__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__volume__volume_notes__pack_to_buffer
+                     (const Martlet__Volume__VolumeNotes *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__volume__volume_notes__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Volume__VolumeNotes *
+       martlet__volume__volume_notes__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Volume__VolumeNotes *)
+     protobuf_c_message_unpack (&martlet__volume__volume_notes__descriptor,
+                                allocator, len, data);
+}
+void   martlet__volume__volume_notes__free_unpacked
+                     (Martlet__Volume__VolumeNotes *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__volume__volume_notes__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__volume__volume_fresh_start__init
                      (Martlet__Volume__VolumeFreshStart         *message)
 {
@@ -1320,7 +1365,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_operation__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_operation__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_copy__field_descriptors[13] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_copy__field_descriptors[14] =
 {
   {
     "id",
@@ -1478,6 +1523,18 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_copy__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "image_failure",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeCopy, image_failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_copy__field_indices_by_name[] = {
   12,   /* field[12] = cluster */
@@ -1485,6 +1542,7 @@ static const unsigned martlet__volume__volume_copy__field_indices_by_name[] = {
   11,   /* field[11] = failure */
   10,   /* field[10] = fenced */
   0,   /* field[0] = id */
+  13,   /* field[13] = image_failure */
   4,   /* field[4] = machine */
   5,   /* field[5] = machine_id */
   2,   /* field[2] = place */
@@ -1497,7 +1555,7 @@ static const unsigned martlet__volume__volume_copy__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__volume__volume_copy__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 13 }
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor =
 {
@@ -1507,7 +1565,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor =
   "Martlet__Volume__VolumeCopy",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeCopy),
-  13,
+  14,
   martlet__volume__volume_copy__field_descriptors,
   martlet__volume__volume_copy__field_indices_by_name,
   1,  martlet__volume__volume_copy__number_ranges,
@@ -1862,6 +1920,70 @@ const ProtobufCMessageDescriptor martlet__volume__volume_loss__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_loss__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
+static const ProtobufCFieldDescriptor martlet__volume__volume_notes__field_descriptors[3] =
+{
+  {
+    "copies",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Volume__VolumeNotes, n_copies),
+    offsetof(Martlet__Volume__VolumeNotes, copies),
+    &martlet__volume__volume_copy__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "losses",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Volume__VolumeNotes, n_losses),
+    offsetof(Martlet__Volume__VolumeNotes, losses),
+    &martlet__volume__volume_loss__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cluster",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeNotes, cluster),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__volume__volume_notes__field_indices_by_name[] = {
+  2,   /* field[2] = cluster */
+  0,   /* field[0] = copies */
+  1,   /* field[1] = losses */
+};
+static const ProtobufCIntRange martlet__volume__volume_notes__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__volume__volume_notes__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.volume.VolumeNotes",
+  "VolumeNotes",
+  "Martlet__Volume__VolumeNotes",
+  "martlet.volume",
+  sizeof(Martlet__Volume__VolumeNotes),
+  3,
+  martlet__volume__volume_notes__field_descriptors,
+  martlet__volume__volume_notes__field_indices_by_name,
+  1,  martlet__volume__volume_notes__number_ranges,
+  (ProtobufCMessageInit) martlet__volume__volume_notes__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
 static const ProtobufCFieldDescriptor martlet__volume__volume_fresh_start__field_descriptors[3] =
 {
   {
@@ -2016,7 +2138,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_census__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_census__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_image__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_image__field_descriptors[3] =
 {
   {
     "unit",
@@ -2042,15 +2164,28 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_image__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "failure",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeImage, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_image__field_indices_by_name[] = {
+  2,   /* field[2] = failure */
   1,   /* field[1] = image */
   0,   /* field[0] = unit */
 };
 static const ProtobufCIntRange martlet__volume__volume_image__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor =
 {
@@ -2060,7 +2195,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor =
   "Martlet__Volume__VolumeImage",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeImage),
-  2,
+  3,
   martlet__volume__volume_image__field_descriptors,
   martlet__volume__volume_image__field_indices_by_name,
   1,  martlet__volume__volume_image__number_ranges,
@@ -2365,7 +2500,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_task__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descriptors[4] =
 {
   {
     "tasks",
@@ -2403,16 +2538,29 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_tasks__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "notes",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTasks, notes),
+    &martlet__volume__volume_notes__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_tasks__field_indices_by_name[] = {
   1,   /* field[1] = cluster */
+  3,   /* field[3] = notes */
   2,   /* field[2] = standby_images */
   0,   /* field[0] = tasks */
 };
 static const ProtobufCIntRange martlet__volume__volume_tasks__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
 {
@@ -2422,7 +2570,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
   "Martlet__Volume__VolumeTasks",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTasks),
-  3,
+  4,
   martlet__volume__volume_tasks__field_descriptors,
   martlet__volume__volume_tasks__field_indices_by_name,
   1,  martlet__volume__volume_tasks__number_ranges,
@@ -2558,7 +2706,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor
   (ProtobufCMessageInit) martlet__volume__volume_task_report__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__field_descriptors[3] =
 {
   {
     "reports",
@@ -2584,15 +2732,28 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task_reports__fiel
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "missing_images",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Volume__VolumeTaskReports, n_missing_images),
+    offsetof(Martlet__Volume__VolumeTaskReports, missing_images),
+    &martlet__volume__volume_image__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task_reports__field_indices_by_name[] = {
+  2,   /* field[2] = missing_images */
   1,   /* field[1] = rebooting */
   0,   /* field[0] = reports */
 };
 static const ProtobufCIntRange martlet__volume__volume_task_reports__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task_reports__descriptor =
 {
@@ -2602,7 +2763,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_reports__descripto
   "Martlet__Volume__VolumeTaskReports",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTaskReports),
-  2,
+  3,
   martlet__volume__volume_task_reports__field_descriptors,
   martlet__volume__volume_task_reports__field_indices_by_name,
   1,  martlet__volume__volume_task_reports__number_ranges,

@@ -24,6 +24,7 @@ typedef struct Martlet__Volume__VolumeCopy Martlet__Volume__VolumeCopy;
 typedef struct Martlet__Volume__VolumeBackup Martlet__Volume__VolumeBackup;
 typedef struct Martlet__Volume__BackupUpkeep Martlet__Volume__BackupUpkeep;
 typedef struct Martlet__Volume__VolumeLoss Martlet__Volume__VolumeLoss;
+typedef struct Martlet__Volume__VolumeNotes Martlet__Volume__VolumeNotes;
 typedef struct Martlet__Volume__VolumeFreshStart Martlet__Volume__VolumeFreshStart;
 typedef struct Martlet__Volume__VolumeCensus Martlet__Volume__VolumeCensus;
 typedef struct Martlet__Volume__VolumeImage Martlet__Volume__VolumeImage;
@@ -326,10 +327,14 @@ struct  Martlet__Volume__VolumeCopy
    */
   char *failure;
   uint64_t cluster;
+  /*
+   * For a standby copy, why its machine lacks an image of the units; human-readable.
+   */
+  char *image_failure;
 };
 #define MARTLET__VOLUME__VOLUME_COPY__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_copy__descriptor) \
-    , 0, MARTLET__VOLUME__VOLUME_ROLE__DIVERGED, MARTLET__VOLUME__VOLUME_COPY_PLACE__ASIDE, NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, NULL, 0, 0, (char *)protobuf_c_empty_string, 0 }
+    , 0, MARTLET__VOLUME__VOLUME_ROLE__DIVERGED, MARTLET__VOLUME__VOLUME_COPY_PLACE__ASIDE, NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, NULL, 0, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -421,6 +426,32 @@ struct  Martlet__Volume__VolumeLoss
 
 
 /*
+ * The records that a machine keeps on its disk, so that a restore of the store does not lose them.
+ */
+struct  Martlet__Volume__VolumeNotes
+{
+  ProtobufCMessage base;
+  /*
+   * The diverged copies that it has set aside.
+   */
+  size_t n_copies;
+  Martlet__Volume__VolumeCopy **copies;
+  /*
+   * The open losses of its current copies, and those whose data it has.
+   */
+  size_t n_losses;
+  Martlet__Volume__VolumeLoss **losses;
+  /*
+   * The cluster ID of the store that they are from.
+   */
+  uint64_t cluster;
+};
+#define MARTLET__VOLUME__VOLUME_NOTES__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_notes__descriptor) \
+    , 0,NULL, 0,NULL, 0 }
+
+
+/*
  * A machine has found none of a volume's earlier files. The times are in nanoseconds since 1970.
  */
 struct  Martlet__Volume__VolumeFreshStart
@@ -473,10 +504,14 @@ struct  Martlet__Volume__VolumeImage
   ProtobufCMessage base;
   char *unit;
   char *image;
+  /*
+   * In a report, why it cannot be pulled; human-readable.
+   */
+  char *failure;
 };
 #define MARTLET__VOLUME__VOLUME_IMAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_image__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -564,10 +599,14 @@ struct  Martlet__Volume__VolumeTasks
    */
   size_t n_standby_images;
   Martlet__Volume__VolumeImage **standby_images;
+  /*
+   * They replace those in the machine's VolumeLedger (scheduler.proto). Absent if those are right.
+   */
+  Martlet__Volume__VolumeNotes *notes;
 };
 #define MARTLET__VOLUME__VOLUME_TASKS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_tasks__descriptor) \
-    , 0,NULL, 0, 0,NULL }
+    , 0,NULL, 0, 0,NULL, NULL }
 
 
 struct  Martlet__Volume__VolumeTaskReport
@@ -612,10 +651,15 @@ struct  Martlet__Volume__VolumeTaskReports
    * The machine has gone down for a reboot. This record has no lease, and is deleted on its return.
    */
   protobuf_c_boolean rebooting;
+  /*
+   * Those of `standby_images` whose pulls keep failing.
+   */
+  size_t n_missing_images;
+  Martlet__Volume__VolumeImage **missing_images;
 };
 #define MARTLET__VOLUME__VOLUME_TASK_REPORTS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task_reports__descriptor) \
-    , 0,NULL, 0 }
+    , 0,NULL, 0, 0,NULL }
 
 
 /* Martlet__Volume__VolumeName methods */
@@ -789,6 +833,25 @@ Martlet__Volume__VolumeLoss *
 void   martlet__volume__volume_loss__free_unpacked
                      (Martlet__Volume__VolumeLoss *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Volume__VolumeNotes methods */
+void   martlet__volume__volume_notes__init
+                     (Martlet__Volume__VolumeNotes         *message);
+size_t martlet__volume__volume_notes__get_packed_size
+                     (const Martlet__Volume__VolumeNotes   *message);
+size_t martlet__volume__volume_notes__pack
+                     (const Martlet__Volume__VolumeNotes   *message,
+                      uint8_t             *out);
+size_t martlet__volume__volume_notes__pack_to_buffer
+                     (const Martlet__Volume__VolumeNotes   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Volume__VolumeNotes *
+       martlet__volume__volume_notes__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__volume__volume_notes__free_unpacked
+                     (Martlet__Volume__VolumeNotes *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Volume__VolumeFreshStart methods */
 void   martlet__volume__volume_fresh_start__init
                      (Martlet__Volume__VolumeFreshStart         *message);
@@ -951,6 +1014,9 @@ typedef void (*Martlet__Volume__BackupUpkeep_Closure)
 typedef void (*Martlet__Volume__VolumeLoss_Closure)
                  (const Martlet__Volume__VolumeLoss *message,
                   void *closure_data);
+typedef void (*Martlet__Volume__VolumeNotes_Closure)
+                 (const Martlet__Volume__VolumeNotes *message,
+                  void *closure_data);
 typedef void (*Martlet__Volume__VolumeFreshStart_Closure)
                  (const Martlet__Volume__VolumeFreshStart *message,
                   void *closure_data);
@@ -993,6 +1059,7 @@ extern const ProtobufCMessageDescriptor martlet__volume__volume_copy__descriptor
 extern const ProtobufCMessageDescriptor martlet__volume__volume_backup__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__backup_upkeep__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_loss__descriptor;
+extern const ProtobufCMessageDescriptor martlet__volume__volume_notes__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_fresh_start__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_census__descriptor;
 extern const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor;

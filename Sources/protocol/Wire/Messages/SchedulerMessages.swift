@@ -1416,12 +1416,14 @@ package struct VolumeLedger: WireMessage {
     /// The cluster ID of the store that it was reported to. One that a backup brings back is
     /// outdated.
     package var cluster: UInt64
+    package var notes: VolumeNotes?
 
     package init() { self.init(stamps: []) }
 
-    package init(stamps: [VolumeStamp] = [], cluster: UInt64 = 0) {
+    package init(stamps: [VolumeStamp] = [], cluster: UInt64 = 0, notes: VolumeNotes? = nil) {
         self.stamps = stamps
         self.cluster = cluster
+        self.notes = notes
     }
 }
 
@@ -1445,12 +1447,14 @@ extension VolumeLedger: @unsafe Packed {
         self.init()
         stamps = unsafe Array(unpacking: raw.stamps, raw.n_stamps)
         cluster = unsafe raw.cluster
+        notes = unsafe VolumeNotes?(unpacking: raw.notes)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__VolumeLedger, _ arena: MessageArena) {
         unsafe raw.n_stamps = stamps.count
         unsafe raw.stamps = arena.copy(stamps)
         unsafe raw.cluster = cluster
+        unsafe raw.notes = arena.copy(notes)
     }
 }
 

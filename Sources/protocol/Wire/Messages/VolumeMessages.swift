@@ -599,6 +599,8 @@ package struct VolumeCopy: WireMessage {
     /// Why it cannot be set aside or deleted; human-readable.
     package var failure: String
     package var cluster: UInt64
+    /// For a standby copy, why its machine lacks an image of the units; human-readable.
+    package var imageFailure: String
 
     package init() { self.init(id: 0) }
 
@@ -615,7 +617,8 @@ package struct VolumeCopy: WireMessage {
         reboot: UInt64 = 0,
         fenced: Bool = false,
         failure: String = "",
-        cluster: UInt64 = 0
+        cluster: UInt64 = 0,
+        imageFailure: String = ""
     ) {
         self.id = id
         self.role = role
@@ -630,6 +633,7 @@ package struct VolumeCopy: WireMessage {
         self.fenced = fenced
         self.failure = failure
         self.cluster = cluster
+        self.imageFailure = imageFailure
     }
 }
 
@@ -664,6 +668,7 @@ extension VolumeCopy: @unsafe Packed {
         fenced = unsafe raw.fenced != 0
         failure = unsafe String(unpacking: raw.failure)
         cluster = unsafe raw.cluster
+        imageFailure = unsafe String(unpacking: raw.image_failure)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeCopy, _ arena: MessageArena) {
@@ -680,6 +685,7 @@ extension VolumeCopy: @unsafe Packed {
         unsafe raw.fenced = fenced ? 1 : 0
         unsafe raw.failure = arena.copy(failure)
         unsafe raw.cluster = cluster
+        unsafe raw.image_failure = arena.copy(imageFailure)
     }
 }
 
@@ -904,6 +910,56 @@ extension VolumeLoss: @unsafe Packed {
     }
 }
 
+/// The records that a machine keeps on its disk, so that a restore of the store does not lose them.
+package struct VolumeNotes: WireMessage {
+    /// The diverged copies that it has set aside.
+    package var copies: [VolumeCopy]
+    /// The open losses of its current copies, and those whose data it has.
+    package var losses: [VolumeLoss]
+    /// The cluster ID of the store that they are from.
+    package var cluster: UInt64
+
+    package init() { self.init(copies: []) }
+
+    package init(copies: [VolumeCopy] = [], losses: [VolumeLoss] = [], cluster: UInt64 = 0) {
+        self.copies = copies
+        self.losses = losses
+        self.cluster = cluster
+    }
+}
+
+extension VolumeNotes {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension VolumeNotes: @unsafe Packed {
+    package static var name: StaticString { "VolumeNotes" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Volume__VolumeNotes>) {
+        unsafe martlet__volume__volume_notes__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Volume__VolumeNotes) {
+        self.init()
+        copies = unsafe Array(unpacking: raw.copies, raw.n_copies)
+        losses = unsafe Array(unpacking: raw.losses, raw.n_losses)
+        cluster = unsafe raw.cluster
+    }
+
+    package func pack(into raw: inout Martlet__Volume__VolumeNotes, _ arena: MessageArena) {
+        unsafe raw.n_copies = copies.count
+        unsafe raw.copies = arena.copy(copies)
+        unsafe raw.n_losses = losses.count
+        unsafe raw.losses = arena.copy(losses)
+        unsafe raw.cluster = cluster
+    }
+}
+
 /// A machine has found none of a volume's earlier files. The times are in nanoseconds since 1970.
 package struct VolumeFreshStart: WireMessage {
     package var volume: VolumeName?
@@ -1017,12 +1073,15 @@ extension VolumeCensus: @unsafe Packed {
 package struct VolumeImage: WireMessage {
     package var unit: String
     package var image: String
+    /// In a report, why it cannot be pulled; human-readable.
+    package var failure: String
 
     package init() { self.init(unit: "") }
 
-    package init(unit: String = "", image: String = "") {
+    package init(unit: String = "", image: String = "", failure: String = "") {
         self.unit = unit
         self.image = image
+        self.failure = failure
     }
 }
 
@@ -1046,11 +1105,13 @@ extension VolumeImage: @unsafe Packed {
         self.init()
         unit = unsafe String(unpacking: raw.unit)
         image = unsafe String(unpacking: raw.image)
+        failure = unsafe String(unpacking: raw.failure)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeImage, _ arena: MessageArena) {
         unsafe raw.unit = arena.copy(unit)
         unsafe raw.image = arena.copy(image)
+        unsafe raw.failure = arena.copy(failure)
     }
 }
 
@@ -1214,13 +1275,22 @@ package struct VolumeTasks: WireMessage {
     package var cluster: UInt64
     /// The images of the units whose standby copies the machine has. It pulls them ahead of time.
     package var standbyImages: [VolumeImage]
+    /// They replace those in the machine's VolumeLedger (scheduler.proto). Absent if those are
+    /// right.
+    package var notes: VolumeNotes?
 
     package init() { self.init(tasks: []) }
 
-    package init(tasks: [VolumeTask] = [], cluster: UInt64 = 0, standbyImages: [VolumeImage] = []) {
+    package init(
+        tasks: [VolumeTask] = [],
+        cluster: UInt64 = 0,
+        standbyImages: [VolumeImage] = [],
+        notes: VolumeNotes? = nil
+    ) {
         self.tasks = tasks
         self.cluster = cluster
         self.standbyImages = standbyImages
+        self.notes = notes
     }
 }
 
@@ -1245,6 +1315,7 @@ extension VolumeTasks: @unsafe Packed {
         tasks = unsafe Array(unpacking: raw.tasks, raw.n_tasks)
         cluster = unsafe raw.cluster
         standbyImages = unsafe Array(unpacking: raw.standby_images, raw.n_standby_images)
+        notes = unsafe VolumeNotes?(unpacking: raw.notes)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTasks, _ arena: MessageArena) {
@@ -1253,6 +1324,7 @@ extension VolumeTasks: @unsafe Packed {
         unsafe raw.cluster = cluster
         unsafe raw.n_standby_images = standbyImages.count
         unsafe raw.standby_images = arena.copy(standbyImages)
+        unsafe raw.notes = arena.copy(notes)
     }
 }
 
@@ -1340,12 +1412,17 @@ package struct VolumeTaskReports: WireMessage {
     /// The machine has gone down for a reboot. This record has no lease, and is deleted on its
     /// return.
     package var rebooting: Bool
+    /// Those of `standby_images` whose pulls keep failing.
+    package var missingImages: [VolumeImage]
 
     package init() { self.init(reports: []) }
 
-    package init(reports: [VolumeTaskReport] = [], rebooting: Bool = false) {
+    package init(
+        reports: [VolumeTaskReport] = [], rebooting: Bool = false, missingImages: [VolumeImage] = []
+    ) {
         self.reports = reports
         self.rebooting = rebooting
+        self.missingImages = missingImages
     }
 }
 
@@ -1369,11 +1446,14 @@ extension VolumeTaskReports: @unsafe Packed {
         self.init()
         reports = unsafe Array(unpacking: raw.reports, raw.n_reports)
         rebooting = unsafe raw.rebooting != 0
+        missingImages = unsafe Array(unpacking: raw.missing_images, raw.n_missing_images)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTaskReports, _ arena: MessageArena) {
         unsafe raw.n_reports = reports.count
         unsafe raw.reports = arena.copy(reports)
         unsafe raw.rebooting = rebooting ? 1 : 0
+        unsafe raw.n_missing_images = missingImages.count
+        unsafe raw.missing_images = arena.copy(missingImages)
     }
 }
