@@ -6,6 +6,7 @@ from clusters import TWO_WITH_REGISTRY
 from container_images import PROBE
 from image_nodes import main, node, slow, until
 from releases import FOLDER, martlet, query, sh
+from volume_copies import VOLUMES
 
 WAIT = ["sh", "-c", "trap exit TERM; sleep 999 & wait", "sh"]
 SERVE = ["sh", "-c", "trap exit TERM; hostname >/app/index.html; httpd -h /app; sleep 999 & wait"]
@@ -128,6 +129,8 @@ def test_relative_mounts_keep_writes_and_get_edits():
     compose(folder, "up")
     inside("seeded:app", "sh", "-c", "echo written | tee -a /site/new /users /data/notes")
     until("what was written is in volumes", lambda: set(volumes("seeded")) == {"site", "users", "data"})
+    home = volumes("seeded")["site"]
+    sh(home, "podman volume prune --force; podman volume rm --force seeded.site")
     assert "nothing to change" in compose(folder, "up").stdout
     for name in ("site/config", "data/more", "users"):
         (folder / name).write_text("edited\n")
@@ -136,6 +139,7 @@ def test_relative_mounts_keep_writes_and_get_edits():
     found = inside("seeded:app", "cat", "/site/config", "/data/more", "/site/new", "/users", "/data/notes")
     assert found.split() == ["edited", "edited", "written", "1", "written", "1", "written"]
     compose(folder, "down", "--volumes", "--yes")
+    assert "seeded" not in sh(home, f"ls {VOLUMES}")
 
 
 def test_large_mounts_that_are_only_read_need_no_volume():
@@ -173,18 +177,24 @@ def test_a_first_write_during_a_drain_is_kept_and_moves():
     (folder / "site" / "config").write_text("2\n")
     compose(folder, "up")
     assert inside("drained:app@1", "cat", "/site/last", "/site/config") == "saved\n2\n"
-    sh(machine("drained:app@1"), "podman volume rm drained.site; systemctl restart drained:app@1 || true")
+    assert "drained" not in sh(home, f"ls {VOLUMES}")
+    sh(machine("drained:app@1"), f"rm -r {VOLUMES}/drained.site; systemctl restart drained:app@1 || true")
     until("it does not start afresh", lambda: "vanished" in martlet("health", code=None).stdout)
     compose(folder, "down", "--volumes", "--yes")
 
 
 @slow
 def test_a_file_that_outgrows_its_unit_becomes_a_volume():
-    folder = create("grown", {"app": {"command": WAIT, "user": "1000", "volumes": ["./list:/list"]}}, {"list": "1"})
+    keys = {"command": WAIT, "user": "1000", "volumes": ["./list:/list", "./site:/site"]}
+    folder = create("grown", {"app": keys}, {"list": "1", "site/page": "1"})
     for size in (1, 200_000, 3_000_000):
         (folder / "list").write_text("x" * size)
         compose(folder, "up", "--yes", "--timeout", "90s")
         assert compose(folder, "exec", "app", "stat", "-c", "%s %u", "/list").stdout == f"{size} 1000\n"
+        inside("grown:app", "sh", "-c", "echo run >>/site/runs")
+        until("the folder is a volume", lambda: "site" in volumes("grown"))
+        (folder / "site" / "page").write_text("x" * 200_000)
+    assert inside("grown:app", "cat", "/site/runs") == "run\n" * 3
     compose(folder, "down", "--volumes", "--yes")
 
 

@@ -17,10 +17,12 @@ package struct ProjectVolumes {
     private let view: ClusterView
     private let records: [VolumeRecord]
 
-    /// podman exits with 1 for a volume that does not exist, and refuses to remove one that is in use.
+    /// podman exits with 1 for a volume that it has no record of, such as a written relative mount. It
+    /// refuses to remove one that is in use.
     private static let script = """
         for name; do case $name in /*) rm -rf --one-file-system "$name" ;; \
-        *) podman volume exists "$name"; case $? in 0) podman volume rm "$name" ;; 1 | 127) ;; \
+        *) podman volume exists "$name"; case $? in 0) podman volume rm "$name" ;; 127) ;; \
+        1) rm -rf --one-file-system "/var/lib/containers/storage/volumes/${name:?}" ;; \
         *) false ;; esac ;; esac || exit; \
         rm -rf "/var/lib/.martlet-copies/${name##*/}/.census" \
         "/var/lib/containers/storage/volumes/.martlet-copies/$name/.census"; done

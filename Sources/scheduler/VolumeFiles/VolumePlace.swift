@@ -107,11 +107,29 @@ package struct VolumePlace {
     func fill(from copy: String) throws {
         if name.isStateDirectory {
             try forget()
+        } else if try isRelativeMount(with: copy) {
+            try Paths.make(entry)
         } else {
-            _ = try podman("volume", "create", "--ignore", name.name)
+            try register()
         }
         try Paths.make(Paths.parent(of: data), mode: 0o755)
         try Paths.rename(copy + "/data", to: data)
+    }
+
+    /// A container may mount such a volume by its path. podman would take it for unused and prune it,
+    /// so it gets no record there until a unit mounts it by its name, which always has a dot. An import
+    /// of other files leaves that as it is.
+    private func isRelativeMount(with copy: String) throws -> Bool {
+        try name.name.contains(".")
+            && (Paths.exists(entry) || Paths.exists("\(copy)/data/\(RelativeMount.sentName)"))
+    }
+
+    /// Makes podman's record. podman keeps the files that it finds, but gives their directory to root.
+    func register() throws {
+        let before = Paths.info(data)
+        _ = try podman("volume", "create", "--ignore", name.name)
+        guard let before else { return }
+        try FileError.check(unsafe lchown(data, before.st_uid, before.st_gid))
     }
 
     /// Removes what is left of a volume without files: systemd's link, or podman's record.
@@ -120,5 +138,6 @@ package struct VolumePlace {
         guard try Paths.exists(entry), FileStamp(of: data) == nil else { return }
         guard !name.isStateDirectory else { return try SmallFile.remove(entry) }
         _ = try podman("volume", "rm", "--force", name.name)
+        unsafe _ = rmdir(entry)
     }
 }

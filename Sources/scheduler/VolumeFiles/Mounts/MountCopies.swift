@@ -22,7 +22,7 @@ package struct MountCopies {
 
     package var isEmpty: Bool { (try? paths().isEmpty) ?? false }
 
-    private func locked<Value>(_ body: () throws -> Value) throws -> Value {
+    func locked<Value>(_ body: () throws -> Value) throws -> Value {
         try Paths.make(folder(forFiles: true))
         return try withExtendedLifetime(Paths.lock(folder(forFiles: true)), body)
     }

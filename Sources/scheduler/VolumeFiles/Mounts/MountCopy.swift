@@ -29,8 +29,6 @@ struct MountCopy {
     private let seed: [MountEntry]
 
     private var data: String { path + "/data" }
-    /// It exists while podman may have made the volume without the files.
-    private var claimMarker: String { path + "/claiming" }
 
     init(at path: String, root: String) throws {
         let name = try SmallFile.read(path + "/volume", limit: Limits.output)
@@ -118,7 +116,7 @@ struct MountCopy {
         let users = try users()
         if try !Paths.exists(data) {
             try discard()
-        } else if try Paths.exists(place.data) && !Paths.exists(claimMarker) {
+        } else if try Paths.exists(place.data) {
             guard users.isEmpty else { return users }
             if try isWritten() { try merge() } else { try discard() }
         } else if try isWritten() {
@@ -131,7 +129,6 @@ struct MountCopy {
 
     private func claim(for users: [User]) throws {
         try MountVolume(data, isFile: false).record(sent: seed.filter(\.exists))
-        try Paths.write(claimMarker)
         try place.fill(from: path)
         for user in users {
             // Its container may be about to start, or its unit may have stopped.

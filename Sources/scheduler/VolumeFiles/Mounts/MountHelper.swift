@@ -64,7 +64,11 @@ package enum MountHelper {
         for mount in mounts {
             let open = { (path: String) in _ = try user?.takeOver(path, as: mount.access) }
             guard let name = attached.first(where: { $0.target == mount.target })?.copyName else {
-                try open(mount.volumeName.source(in: VolumePlace(mount.volumeName).data))
+                let place = try VolumePlace(mount.volumeName)
+                if !mount.isFile, try Paths.exists(place.data) {
+                    try MountCopies().locked(place.register)
+                }
+                try open(place.name.source(in: place.data))
                 continue
             }
             try MountCopies().mount(
