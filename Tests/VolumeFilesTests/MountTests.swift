@@ -149,7 +149,9 @@ extension TestVolume {
         try machine.check(after: "echo first >old")
         #expect(try machine.check(after: "echo second >new") == ["new"])
         try machine.start("new", "rm new; echo 2 >new")
-        #expect(try machine.sh("cat new .martlet-copies/shop.a/unmerged/*/data") == "first second")
+        #expect(
+            try machine.sh("cat new containers/*/*/shop.a.unmerged-writes.*/_data/data")
+                == "first second")
     }
 
     @Test func aUserIsLookedUpInTheImage() {

@@ -45,6 +45,7 @@ package struct Problem: Equatable, Sendable {
         case writesLost = "writes-lost"
         case volumeDiverged = "volume-diverged"
         case volumeInDoubt = "volume-in-doubt"
+        case volumeNotMounted = "volume-not-mounted"
         case imageLost = "image-lost"
         case imageDegraded = "image-degraded"
         case rolloutHalted = "rollout-halted"

@@ -53,7 +53,7 @@ extension ClusterView {
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
-            + generationFindings + recoveryFindings
+            + generationFindings + recoveryFindings + mountFindings
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before and has not been

@@ -15,7 +15,7 @@ package struct VolumePlace {
     let folder: String
     /// What exists if the volume does.
     package let entry: String
-    private let root: String
+    let root: String
 
     private static let reserved = [
         "containers", "martlet", "private", "systemd", ".martlet-copies",

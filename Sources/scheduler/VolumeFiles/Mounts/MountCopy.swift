@@ -147,9 +147,7 @@ struct MountCopy {
             try volume.change(
                 merge.edits.map(\.present), to: merge.edits.map(\.local), reader: tree.reader)
         } else {
-            try Paths.make(place.unmerged)
-            try Paths.rename(data, to: "\(place.unmerged)/\(Hex.id(Loop.seed()))")
-            MountHelper.report(place.unmergedWarning)
+            try place.setAside(source, as: .writes, id: Loop.seed())
         }
         try discard()
     }
@@ -171,15 +169,5 @@ extension VolumeName {
     /// What a container mounts of a relative mount's files in `directory`.
     func source(in directory: String) -> String {
         isStateDirectory ? "\(directory)/\(RelativeMount.fileName)" : directory
-    }
-}
-
-extension VolumePlace {
-    /// The directory for copies of a relative mount whose writes conflict with the volume's.
-    var unmerged: String { folder + "/unmerged" }
-
-    var unmergedWarning: String {
-        "two containers made different first writes during an update, and those of one are in "
-            + "'\(unmerged)'. Take what you need, and delete that"
     }
 }

@@ -86,7 +86,6 @@ package enum MountHelper {
         }
         switch call {
         case .sent:
-            if try Paths.exists(place.unmerged) { report(place.unmergedWarning) }
             // An entry without content tells an empty volume from one with files of unknown origin.
             let sent =
                 try Paths.open(place.data).names().isEmpty ? [MountEntry(path: ".")] : volume.sent
