@@ -51,6 +51,24 @@ import UnitFiles
         #expect(try AttachedFiles.attach(to: text, of: UnitName("web"), in: "/nowhere") == text)
     }
 
+    @Test func whatIsWritableHasALatentVolume() throws {
+        try put("site/a")
+        let text = try attach(
+            "Volume=./site:/srv\nVolume=./site/a:/srv/b:ro\n[X-Martlet]\nFile=site/a:/a:rw,uid=7")
+        let mounts = RelativeMount.attached(in: UnitFile(text))
+        #expect(mounts.map { String($0.volume.name.dropLast(8)) } == ["web.srv-", "web.a-"])
+        #expect(
+            mounts.map(\.isFile) == [false, true] && mounts.map(\.access) == [.owner, .reader])
+        #expect(mounts.map(\.mountPoints) == [["b"], []])
+        #expect(try AttachedFiles.attach(to: text, of: UnitName("web"), in: "/nowhere") == text)
+    }
+
+    @Test(arguments: ["[X-Martlet]\nEphemeral=yes", "UserNS=auto", "PodmanArgs=-u 7", "User=%i"])
+    func someUnitsGetFreshCopies(line: String) throws {
+        try put("a")
+        #expect(try RelativeMount.all(in: UnitFile(attach("Volume=./a:/a\n" + line))).isEmpty)
+    }
+
     @Test func optionsSetTheModeAndTheOwner() throws {
         try put("a")
         let text = try attach("[X-Martlet]\nFile=a:/a:rw,mode=0400,uid=7,gid=8")

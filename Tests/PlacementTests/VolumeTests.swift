@@ -417,8 +417,9 @@ extension ControllerHarness {
         #expect(places == [home] && cluster.bindings.map(\.machine) == [home])
     }
 
-    @Test mutating func replicasThatNeedAMachineEachKeepTheirOwn() throws {
-        try deploy("Count=3\nConflicts=web@*.service")
+    @Test(arguments: ["Conflicts=web@*.service", "Ports=80", "MachineID=m%i"])
+    mutating func replicasThatNeedAMachineEachKeepTheirOwn(option: String) throws {
+        try deploy("Count=3\n\(option)")
         try write(on: "m2")
         #expect(Set(places).count == 3 && Set(cluster.bindings.map(\.machine)).count == 3)
     }

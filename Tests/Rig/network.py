@@ -206,6 +206,9 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     def inside(script):
         return node("n2", "podman", "exec", "carrier", "sh", "-c", script, check=False).stdout
 
+    def conflicts():
+        return [row for row in query("health")["problems"] if row["kind"] == "volume-diverged"]
+
     (FOLDER / "site" / "empty").mkdir(parents=True)
     save("site/index.html", "one").chmod(0o600)
     save("site/it's 100%.sh", "#!/bin/sh\necho ran\n").chmod(0o700)
@@ -215,7 +218,7 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     assert "invalid secret name" in martlet("secret", "put", ".webhook", FOLDER / "value", code=2).stderr
     assert "Text=|one|" in martlet("run", PROBE, "--file", f"{FOLDER}/site:/srv", "--dry-run").stdout
     unit = save("carrier.container", CARRIER)
-    assert "is not kept" in martlet("unit", "apply", "-f", unit).stderr
+    assert "'/edit' becomes the volume" in martlet("unit", "apply", "-f", unit).stderr
     await_page("n1", "app", "my_carrier:8000", "one")
     assert inside("/srv/*.sh; ls -d /srv/empty; touch /srv/new || echo refused") == "ran\n/srv/empty\nrefused\n"
     assert inside("md5sum <\"/etc/it's 100% \\$A\"").split()[0] == hashlib.md5(bytes(range(256))).hexdigest()
@@ -233,13 +236,19 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     save("carrier.container", CARRIER)
     martlet("unit", "verify", unit)
     martlet("unit", "apply", "-f", unit)
-    assert inside("cat /srv/index.html /edit/index.html") == "twotwo"
+    assert inside("cat /srv/index.html /edit/index.html") == "twoonechanged\n"
+    (conflict,) = until("the edit is reported", conflicts)
+    assert sh("n2", f"cat {conflict['cause'].split(' in ')[1].split('. ')[0]}/index.html") == "two"
+    martlet(*conflict["command"].split()[1:], "--yes")
+    assert not conflicts()
+    inside("printf two >/edit/index.html")
     martlet("unit", "revert", "carrier")
     assert inside("cat /srv/index.html /edit/index.html") == "oneone"
     shutil.rmtree(FOLDER / "site")
     stored = save("carrier.container", martlet("unit", "cat", "carrier").stdout)
     assert "nothing to change" in martlet("unit", "apply", "-f", stored).stdout
     martlet("unit", "destroy", "--yes", "carrier")
+    martlet("volume", "remove", conflict["subject"], "--yes")
 
 
 def test_a_container_without_a_port_is_healthy_while_its_own_check_passes():

@@ -27,14 +27,17 @@ extension TestVolume {
 
     /// Starts a unit whose attached files the script makes at `link`.
     fileprivate func start(
-        _ link: String, _ script: String, _ kind: UnitVolume.Kind = .stateDirectory
+        _ link: String, _ script: String, _ kind: UnitVolume.Kind = .stateDirectory,
+        merges: Bool = false
     )
         throws
     {
         try sh(script)
         let mount = RelativeMount(
             UnitVolume(kind, "shop.a"), at: "/a", .owner, mountPoints: ["x/y"])
-        try MountCopies(root: root).mount(mount, for: .init(unit: link, link: "\(root)/\(link)")) {
+        try MountCopies(root: root).mount(
+            mount, for: .init(unit: link, link: "\(root)/\(link)"), merges: merges
+        ) {
             _ in
         }
     }
@@ -152,6 +155,29 @@ extension TestVolume {
         #expect(
             try machine.sh("cat new containers/*/*/shop.a.unmerged-writes.*/_data/data")
                 == "first second")
+    }
+
+    @Test func aPlainUnitBringsItsEditsAndUndoesNoWrite() throws {
+        let machine = try TestVolume()
+        func start(_ script: String) throws {
+            try machine.start(
+                "web", "rm -f web; mkdir web; cd web; " + script, .podman, merges: true)
+        }
+        try start("echo 1 | tee a b gone")
+        try machine.check(after: "echo written >web/a")
+        try start("echo 1 >a; echo 2 | tee b new")
+        #expect(try machine.sh("cat web/*; ls containers/*/volumes") == "written 2 2 shop.a")
+        try start("echo 3 | tee a b new")
+        #expect(try machine.sh("cat web/* containers/*/*/*-edits.*/_data/a") == "written 3 3 3")
+        try machine.sh("rm -r containers/*/*/*-edits.*")
+        try start("echo 3 | tee a b new")
+        #expect(try machine.sh("ls containers/*/volumes") == "shop.a")
+    }
+
+    @Test func aDatabaseWithAJournalCountsAsChanged() throws {
+        let volume = try TestVolume.deployed(#"printf '1\0' | tee a.db logo"#)
+        try volume.sh(#"printf '2\0' | tee db/a.db-wal local/a.db local/logo"#)
+        #expect(try volume.up().conflicts == ["a.db"])
     }
 
     @Test func aUserIsLookedUpInTheImage() {

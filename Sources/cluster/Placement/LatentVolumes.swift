@@ -68,7 +68,7 @@ struct LatentVolumes: Equatable, Sendable {
         guard let copy = placement.volumeTable.firstCopy(of: volume),
             copy.current.allSatisfy({ $0.admits(user.name) }),
             own.allSatisfy({ $0.isAbandoned || $0.machine == copy.machine }),
-            user.spec.conflicts.isEmpty || runsOn(copy.machine)
+            runsOn(copy.machine) || mayJoin(user, on: copy.machine, in: placement)
         else { return nil }
         let machine = placement.machines.known(copy.machine).flatMap {
             placement.machines.hosts[$0].machine
@@ -81,6 +81,32 @@ struct LatentVolumes: Equatable, Sendable {
         // The drain would not have moved the unit if it had known of the data.
         binding.resumes = machine?.isCordoned == true && !runsOn(copy.machine)
         return binding
+    }
+
+    /// A replica stays away if it has a place of its own, or if another has its ports there.
+    private static func mayJoin(_ user: User, on machine: String, in placement: Placement) -> Bool {
+        guard user.spec.conflicts.isEmpty else { return false }
+        guard let template = user.name.template else { return true }
+        let spec = user.spec
+        let hasNetwork = placement.machines.known(machine).map {
+            placement.machines.hosts[$0].hasNetwork
+        }
+        let hasPorts = spec.ports.contains {
+            hasNetwork != true || !spec.optionalPorts.contains($0)
+        }
+        return !placement.latentVolumes.users.contains { other in
+            guard other.name != user.name, other.name.template == template else { return false }
+            let isPlacedAlike =
+                other.spec.machine == spec.machine && other.spec.machineOf == spec.machineOf
+                && other.spec.metadata == spec.metadata
+            guard hasPorts || !isPlacedAlike else { return false }
+            return placement.statuses(of: other.name).contains {
+                $0.machine == machine && $0.assigned?.target != nil
+            }
+                || placement.volumeTable.bindings(of: other.name).contains {
+                    $0.machine == machine && !$0.isAbandoned
+                }
+        }
     }
 }
 

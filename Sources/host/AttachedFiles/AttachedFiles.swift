@@ -42,6 +42,7 @@ package enum AttachedFiles {
             }
         }
         return FileOption.attach(mounts, to: text)
+            + PlainMounts(file, of: name).unitText(for: mounts.map(\.mount))
     }
 
     private static func files(of option: FileOption, in folder: String) throws(UnitFault)

@@ -74,8 +74,8 @@ package struct FileOption: Equatable, Sendable {
     package func mount(_ files: [AttachedFile]) throws(UnitFault) -> FileMount {
         guard !isVolume || isReadOnly || files.contains(where: { $0.content != nil }) else {
             throw UnitFault(
-                "'\(source)' holds no file, and what the container writes to '\(target)' would be "
-                    + "lost; for data, use a named volume such as 'data:\(target)'", line: line)
+                "'\(source)' holds no file to attach; "
+                    + "for data, use a named volume such as 'data:\(target)'", line: line)
         }
         let files = files.map { file in
             AttachedFile(

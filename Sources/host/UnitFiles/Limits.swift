@@ -46,4 +46,6 @@ package enum Limits {
     package static let longestTime = Instant.Span.seconds(30 * 86_400)
     /// The entries of `[X-Mounts]`.
     static let relativeMounts = 256
+    /// The characters that the volume of a plain unit's mount takes from the unit, and from the path.
+    static let mountWord = 48
 }

@@ -8,6 +8,7 @@
 /// write on, and does not tie the unit to a machine before that.
 package struct RelativeMount: Equatable, Sendable {
     package enum Access: String, Sendable {
+        /// It leaves the owner of the files as it is.
         case reader
         /// Services with other users write too, so it takes the files over only from root.
         case writer

@@ -33,7 +33,8 @@ package enum UnitWarnings {
                 ? value(setting, name) : misplaced(setting) ?? QuadletWarnings.message(for: setting)
             if let message { warnings.append(UnitFault(message, line: setting.line)) }
         }
-        warnings += VolumeWarnings.all(in: file, spec, of: name)
+        warnings +=
+            VolumeWarnings.all(in: file, spec, of: name) + VolumeWarnings.plainMounts(in: file)
         return Array((warnings + policies(spec).map { UnitFault($0) }).prefix(Limits.faults))
     }
 

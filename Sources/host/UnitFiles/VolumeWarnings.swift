@@ -24,6 +24,16 @@ enum VolumeWarnings {
         return messages.map { UnitFault($0) }
     }
 
+    static func plainMounts(in file: UnitFile) -> [UnitFault] {
+        guard PlainMounts.areMerged(in: file) else { return [] }
+        return RelativeMount.attached(in: file).map {
+            UnitFault(
+                "at the first write, '\($0.target)' becomes the \($0.volume), which keeps the unit on "
+                    + "its machine. Your edits do not replace files that the container has changed; "
+                    + "'martlet health' reports those. Use ':ro' if it only reads")
+        }
+    }
+
     private static func hostPath(in file: UnitFile, _ spec: UnitSpec) -> UnitFault? {
         guard !spec.isGlobal, !spec.isEphemeral, spec.machine == nil,
             let mount = UnitMounts(file).hostPaths.first

@@ -18,6 +18,16 @@ struct LocalUnitFile {
         other == text
             || LocalUnitFile.normalized(other) == LocalUnitFile.normalized(text)
                 && UnitFile(other).settings == UnitFile(text).settings
+            || isEarlierJob(other)
+    }
+
+    /// An earlier release stored no `[X-Mounts]`. That alone must not run again what has finished.
+    private func isEarlierJob(_ other: String) -> Bool {
+        guard text.hasPrefix("\(other)\n[\(RelativeMount.section)]\n") else { return false }
+        let (file, spec) = (UnitFile(text), UnitSpec(text, of: name))
+        return spec.schedule == nil && (spec.isJob || spec.lifecycle.ending != .never)
+            && file.settings.filter { $0.section != RelativeMount.section }
+                == UnitFile(other).settings
     }
 
     static func normalized(_ text: String) -> [UInt8] {

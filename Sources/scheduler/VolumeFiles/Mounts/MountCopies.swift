@@ -28,8 +28,11 @@ package struct MountCopies {
     }
 
     /// Replaces the unpacked files at the user's link with a link to the volume, or else to their copy.
-    /// `prepare` gets that path.
-    func mount(_ mount: RelativeMount, for user: MountCopy.User, prepare: (String) throws -> Void)
+    /// `prepare` gets that path. With `merges`, nobody else brings the edits of those files into the volume.
+    func mount(
+        _ mount: RelativeMount, for user: MountCopy.User, merges: Bool,
+        prepare: (String) throws -> Void
+    )
         throws
     {
         try locked {
@@ -42,6 +45,11 @@ package struct MountCopies {
                 let copy = try MountCopy(of: mount, files: user.link, in: folder, root: root)
                 try copy.add(user)
                 source = copy.source
+            } else if merges {
+                try MountVolume(place.data, isFile: mount.isFile)
+                    .receive(MountTree(user.link, isFile: mount.isFile)) {
+                        try place.setAside(user.link, as: .edits, id: $0)
+                    }
             } else {
                 try MountVolume(place.data, isFile: mount.isFile)
                     .follow(MountTree(user.link, isFile: mount.isFile))

@@ -72,7 +72,8 @@ package enum MountHelper {
                 continue
             }
             try MountCopies().mount(
-                mount, for: MountCopy.User(unit: unit, link: "\(files)/\(name)"), prepare: open)
+                mount, for: MountCopy.User(unit: unit, link: "\(files)/\(name)"),
+                merges: PlainMounts.areMerged(in: file), prepare: open)
         }
         try MountCopies().startWatcher()
     }

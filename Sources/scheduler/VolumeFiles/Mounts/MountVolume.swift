@@ -43,8 +43,37 @@ struct MountVolume {
 
     func merge(_ local: [MountEntry], sent: [MountEntry]) throws -> MountMerge {
         var merge = MountMerge(local: local, sent: sent)
-        merge.compare(with: try merge.inquiries.map { try entry(at: $0.path) })
+        let present = try merge.inquiries.map { inquiry in
+            var found = try entry(at: inquiry.path)
+            if found.isBinary, try hasJournal(found.path, besides: sent) { found.isOpen = true }
+            return found
+        }
+        merge.compare(with: present)
         return merge
+    }
+
+    /// A database that was killed may have all of its writes in a file such as "a.db-wal".
+    private func hasJournal(_ path: String, besides sent: [MountEntry]) throws -> Bool {
+        let (directory, name) = try parent(of: path, creating: false)
+        return try directory.names().contains { other in
+            let sibling = path + String(other.dropFirst(name.count))
+            return other != name && other.hasPrefix(name) && !sent.contains { $0.path == sibling }
+        }
+    }
+
+    /// Makes the edits that a starting unit carries, as far as they undo no write. If any is left out,
+    /// `setAside` gets a hash of the attached files.
+    func receive(_ attached: MountTree, setAside: (UInt64) throws -> Void) throws {
+        let (local, sent) = (try attached.list(), sent)
+        guard !MountMerge(local: local, sent: sent).edits.isEmpty else { return }
+        let merge = try merge(local, sent: sent)
+        let isImported = try sent.isEmpty && !top.names().isEmpty
+        let edits = isImported ? [] : merge.accepted(merge.conflicts.isEmpty ? .replace : .keep)
+        if edits.count < merge.edits.count {
+            try setAside(Hash64.of(MountListing(entries: local).encoded))
+        }
+        try change(edits.map(\.present), to: edits.map(\.local), reader: attached.reader)
+        try record(sent: local)
     }
 
     /// Gives the text files that no service has changed the content that a starting unit carries, so
