@@ -31,6 +31,18 @@ Volume=notes-index:/index
 Backup=pause=1m
 BackupCommand=echo dumped >/data/dump
 """
+WIKI = f"""\
+[Container]
+Image={PROBE}
+User=1000
+Exec=sleep 9999
+StopTimeout=0
+Volume=./pages:/pages
+Volume=./users:/users
+[X-Martlet]
+Backup=pause=1m
+Standby=3s pause=1m
+"""
 LEDGER = """\
 [Service]
 DynamicUser=yes
@@ -316,6 +328,40 @@ def test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted():
     rig("heal", "n2")
     until("its copy is set aside", lambda: not sh("n2", "podman volume ls --quiet"))
     assert lines("n2", kept_copies("n2", "notes")[0]) == last
+
+
+@slow
+def test_a_written_mount_is_moved_restored_and_promoted():
+    def inside(script):
+        return martlet("unit", "exec", "wiki", "--", "sh", "-c", script).stdout
+
+    def current():
+        return sorted({row["name"] for row in query("volume", "list") if row["name"].startswith("wiki.")})
+
+    def expect(text):
+        sh(home(pages), f"podman volume rm --force {pages}")
+        assert inside("cat /pages/first /users").split() == text.split() * 2
+
+    (FOLDER / "pages").mkdir()
+    for name in ("pages/first", "users"):
+        save(name, "seed\n")
+    martlet("unit", "start", save("wiki.container", WIKI))
+    inside("echo saved | tee -a /pages/first /users")
+    until("both are volumes", lambda: len(current()) == 2)
+    pages = current()[0]
+    martlet("volume", "move", pages, next_standby(pages)["machine"])
+    expect("seed saved")
+    sh("n1", "mkdir -p /var/backups-of-tests")
+    martlet("backup", "target", "set", "/var/backups-of-tests")
+    sh("n1", f"martlet volume backup {pages}")
+    inside("echo later | tee -a /pages/first /users")
+    sh("n1", f"martlet volume restore {pages} latest --all --yes")
+    expect("seed saved")
+    martlet("volume", "promote", pages, "--from", home(pages), "--yes")
+    expect("seed saved later")
+    martlet("unit", "destroy", "wiki", "--yes")
+    for name in current():
+        martlet("volume", "remove", name, "--yes")
 
 
 @slow
