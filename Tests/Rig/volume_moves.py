@@ -401,12 +401,16 @@ def test_a_restored_store_follows_a_move_and_a_promotion():
         return sh(standby, "systemctl show -p MainPID book"), sh(target, "systemctl show -p MainPID ledger")
 
     before = processes()
+    # The loss has to come back from the disk.
+    sh(standby, "systemctl restart martlet-scheduler")
     recover = martlet("cluster", "recover", FOLDER / "cluster", "--backup", backup, "--overwrite", "--yes")
     assert "Volumes are not taken back" in recover.stderr
     until("the records follow the disks", lambda: (home("book"), home("ledger")) == (standby, target))
     rig("heal", "n3")
     until("the old copy is set aside", lambda: not sh("n3", "find /var/lib/private -maxdepth 1 -name book"))
     assert processes() == before and ("n3", "diverged") in states("book") and not is_active("n3", "book")
+    (loss,) = [row for row in query("health")["problems"] if (row["kind"], row["subject"]) == ("writes-lost", "book")]
+    assert sh("n3", "ls -d /var/lib/.martlet-copies/book/copy-*/data") in loss["cause"], loss
     assert sh(source, "find /var/lib -maxdepth 1 -name ledger") == ""
     assert "the copy on 'n3' was replaced" in martlet("volume", "promote", "book", "--from", "n3", code=2).stderr
     martlet("unit", "restart", "book")

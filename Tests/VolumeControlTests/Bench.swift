@@ -76,6 +76,19 @@ final class Bench {
         view.apply(operation.key, operation.encoded)
     }
 
+    func put(_ record: some VolumeSetRecord) { view.apply(record.key, record.encoded) }
+
+    /// A new store has these copies and losses. The bindings stay as they are.
+    func restore(_ backup: VolumeTransfers) {
+        let present = view.volumeTransfers
+        for copy in present.copies { view.apply(copy.key, nil) }
+        for loss in present.losses { view.apply(loss.key, nil) }
+        for operation in present.operations { view.apply(operation.key, nil) }
+        for copy in backup.copies { put(copy) }
+        for loss in backup.losses { put(loss) }
+        cluster += 1
+    }
+
     func announceReboot(of machine: String) {
         let key = SystemKeys.volumeReports + machine.utf8
         work.apply(KeyValue(key: key), VolumeTaskReports(rebooting: true).encoded)
@@ -106,6 +119,9 @@ final class Bench {
     private func answer(_ list: VolumeTasks?, _ machine: [UInt8]) {
         tasks[String(decoding: machine, as: UTF8.self)] = list?.tasks
         standbyImages[String(decoding: machine, as: UTF8.self)] = list?.standbyImages.map(\.image)
+        if let notes = list?.notes {
+            view.machines[String(decoding: machine, as: UTF8.self)]?.ledger?.notes = notes
+        }
         let reports = (list?.tasks ?? []).map {
             VolumeTaskReport(
                 name: $0.name, done: $0.action != failing,

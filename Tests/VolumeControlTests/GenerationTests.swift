@@ -74,6 +74,20 @@ struct GenerationTests {
         #expect(try bench.request.promote(from: "m1").1.role == .diverged)
     }
 
+    @Test func lostWritesAreFoundOnAMachineThatReturnsAfterTheRestore() {
+        bench.apply(.machine("m1", nil))
+        report("m2", .owned, 9)
+        var machine = bench.view.machines["m2"]
+        let loss = VolumeLoss(id: 7, data: record.data, machine: "m1", copy: 7, successor: "m2")
+        machine?.ledger?.notes = VolumeNotes(losses: [loss], cluster: 1)
+        bench.apply(.machine("m2", machine))
+        bench.run()
+        #expect(bench.problems.contains { $0.contains("only 'm1' can have them") })
+        report("m1", .owned, 5, followers: ["m2"])
+        bench.run(1)
+        #expect(bench.losses.map { $0.cause.contains("those writes are on 'm1'") } == [true])
+    }
+
     @Test func aSilentFollowerIsAwaitedUntilAnOrder() throws {
         bench.apply(.machine("m2", nil))
         bench.run(700)

@@ -38,13 +38,20 @@ extension ClusterView {
             let cause =
                 "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
                 + (copy.map { "those writes are \(place(of: $0, data))" }
-                    ?? "no machine of the cluster has them")
+                    ?? whereabouts(of: loss))
             return warning(id, .writesLost, data.name, cause, run: deleting(data, by: prune))
         }
         let (source, command) = remedy(forEmptied: data, copy)
         let cause =
             "began again: it lost \(loss.missingData); \(source); '\(prune)' accepts the loss"
         return warning(id, .volumeBeganAgain, data.name, cause, run: command)
+    }
+
+    /// A restored store has no record of a copy until its machine has reported.
+    private func whereabouts(of loss: VolumeLoss) -> String {
+        loss.copy != 0 && machines[loss.machine] == nil
+            ? "only '\(loss.machine)' can have them, which is offline or was removed"
+            : "no machine of the cluster has them"
     }
 
     private func remedy(forEmptied data: VolumeSet, _ copy: VolumeCopy?) -> (String, String) {
@@ -61,7 +68,7 @@ extension ClusterView {
         }
         return volumeTransfers.backup(of: data)?.time ?? 0 > 0
             ? ("its backups are kept", data.command("restore"))
-            : ("it has no other copy and no backup", data.command("prune"))
+            : ("it has no known copy and no backup", data.command("prune"))
     }
 
     private func finding(_ copy: VolumeCopy) -> Finding {

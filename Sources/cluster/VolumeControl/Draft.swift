@@ -43,6 +43,8 @@ final class Draft {
     let groups: [VolumeGroup]
     private(set) var timers: ConditionTimers
     var conditions: [Compare] = []
+    /// The machines that may know of copies and losses which a restored store lacks.
+    var unrecalled: Set<String> = []
     lazy var targets = VolumeTargets(view)
     lazy var stamps = view.stamps(in: context.cluster)
     private lazy var health = UnitConditions(view)

@@ -7,10 +7,11 @@ internal import Wire
 struct LossUpkeep {
     let draft: Draft
 
-    /// It comes first in a step, so that a copy of an emptied volume never replaces a good one.
+    /// It comes before the operations, so that a copy of an emptied volume never replaces a good one.
     func run() {
         var reported: [String: [VolumeFreshStart]] = [:]
-        for group in draft.groups where group.isOnline(draft.view.machines) {
+        for group in draft.groups
+        where group.isOnline(draft.view.machines) && !draft.unrecalled.contains(group.machine) {
             let starts = reported[group.machine] ?? freshStarts(on: group.machine)
             reported[group.machine] = starts
             for loss in group.losses(from: starts)

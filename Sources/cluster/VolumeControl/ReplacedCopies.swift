@@ -10,7 +10,7 @@ struct ReplacedCopies {
     let elections: [CopyElection]
     let draft: Draft
 
-    /// Those that machines have set aside since the backup.
+    /// Those that machines have set aside since the backup, too recently for `MachineNotes`.
     func recallDiverged() {
         for (machine, stamp) in elections.flatMap(\.stamps)
         where stamp.tenure == .departed && stamp.copy != 0 && !stamp.exists
@@ -87,5 +87,13 @@ struct ReplacedCopies {
                 id: id, role: .diverged, place: place, data: data, machine: machine,
                 machineID: draft.view.machines[machine]?.id ?? "", source: group.machine,
                 time: min(id, draft.context.time), cluster: draft.context.cluster))
+        // The lost writes are in this copy, for which the earlier store had another ID.
+        let loss = draft.transfers.losses(of: data).last {
+            $0.kind == .lostWrites && $0.machine == machine
+        }
+        guard place == .inPlace, let loss, !loss.accepted, loss.copy != 0,
+            draft.transfers.copy(with: loss) == nil
+        else { return }
+        draft.change(loss) { $0.copy = id }
     }
 }

@@ -17,12 +17,16 @@ struct TaskLists {
         for operation in draft.transfers.operations where operation.isUnderWay {
             for (machine, task) in tasks(of: operation) { lists[machine, default: []].append(task) }
         }
-        let images = standbyImages
+        // A task may delete any copy that no record names.
+        for machine in draft.unrecalled.sorted() { lists[machine] = nil }
+        let (images, notes) = (standbyImages, MachineNotes(draft: draft).updates)
+        lists.merge(notes.mapValues { _ in [] }, uniquingKeysWith: +)
         lists.merge(images.mapValues { _ in [] }, uniquingKeysWith: +)
         for machine in Set(lists.keys).union(draft.work.revisions.keys).sorted() {
             let list = lists[machine].map {
                 VolumeTasks(
-                    tasks: $0, cluster: draft.context.cluster, standbyImages: images[machine] ?? [])
+                    tasks: $0, cluster: draft.context.cluster, standbyImages: images[machine] ?? [],
+                    notes: notes[machine])
             }
             guard list != draft.work.tasks[machine] else { continue }
             draft.write(

@@ -5,6 +5,7 @@
 ///   `OperationSteps` advances the operations, `CopyUpkeep` sets aside and deletes copies,
 ///   `AutomaticOperations` starts what nobody has to ask for, and `TaskLists` tells the machines.
 /// - `LossUpkeep` records lost data, until `VolumePruning` accepts that.
+///   `MachineNotes` carries those records over a restore of the store.
 /// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
 /// - `VolumeWorker` runs on each machine, and orders its tasks. `StandbyImages` orders its pulls.
 /// - `VolumeTargets` says which machines can take a volume.
@@ -70,8 +71,9 @@ package struct VolumeController {
         }
         basis = (view.volumes, view.desiredStates)
         let draft = Draft(view, groups, work, timers, context)
-        LossUpkeep(draft: draft).run()
         let generations = GenerationUpkeep(draft)
+        draft.unrecalled = MachineNotes(draft: draft).recall()
+        LossUpkeep(draft: draft).run()
         CopyUpkeep(draft: draft).run()
         OperationSteps(draft: draft).run()
         AutomaticOperations(draft: draft).run()

@@ -68,6 +68,8 @@ package enum LedgerEvent: Equatable, Sendable {
     case cluster(UInt64)
     /// It comes before the task's job begins, and again when that has succeeded.
     case task(VolumeTask, isDone: Bool)
+    /// The leader has sent new ones. It comes before the tasks of the same list.
+    case notes(VolumeNotes)
 }
 
 /// Whether this machine may register. The reasons are for `systemctl status`.

@@ -16,7 +16,12 @@ struct VolumeGate {
 extension Agent {
     mutating func handle(_ event: LedgerEvent) {
         switch event {
-        case .loaded(let ledger): volumeGate.ledger.stamps = ledger.stamps
+        case .loaded(let ledger):
+            volumeGate.ledger.stamps = ledger.stamps
+            volumeGate.ledger.notes = ledger.notes
+        case .notes(let notes):
+            guard exchange(&volumeGate.ledger.notes, with: notes) != notes else { return }
+            effects.append(.file(.saveLedger(volumeGate.ledger)))
         case .cluster(let id):
             guard exchange(&volumeGate.ledger.cluster, with: id) != id else { return }
         case .task(let task, let isDone): volumeGate.ledger.record(task, isDone: isDone)

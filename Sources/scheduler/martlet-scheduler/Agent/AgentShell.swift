@@ -79,6 +79,7 @@ final class AgentShell {
         conflict = LeasedRecords(client) { _ in }
         memoryTrimmer = MemoryTrimmer(on: loop)
         volumes.onTask = { runner.send(.ledger(.task($0, isDone: $1))) }
+        volumes.onNotes = { runner.send(.ledger(.notes($0))) }
         bus.onDaemon = healthSampler.observe
         healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }

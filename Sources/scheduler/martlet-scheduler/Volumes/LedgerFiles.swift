@@ -49,7 +49,7 @@ struct LedgerFiles {
             outdated.remove(instance(volume))
         }
         for name in outdated { try SmallFile.remove("\(links)/\(name)") }
-        let bytes = VolumeLedger(stamps: ledger.stamps).encoded
+        let bytes = VolumeLedger(stamps: ledger.stamps, notes: ledger.notes).encoded
         guard (try? SmallFile.read(path, limit: LedgerFiles.maximumSize)) != bytes else { return }
         try SmallFile.replace(path, bytes, mode: 0o600)
     }

@@ -14,6 +14,7 @@ final class VolumeShell {
     let departures: VolumeDepartures
     /// Called before a task's job begins, and again when it has succeeded.
     var onTask: (VolumeTask, _ isDone: Bool) -> Void = { _, _ in }
+    var onNotes: (VolumeNotes) -> Void = { _ in }
     private let client: Client
     private let options: Options
     private let sampler: VolumeSampler
@@ -55,6 +56,7 @@ final class VolumeShell {
             notice.replay(reset: { value = .some(nil) }, apply: { value = .some($1) })
             guard let self, let value else { return }
             let list = VolumeTasks(stored: value)
+            if let notes = list?.notes, notes.cluster == client.clusterID { onNotes(notes) }
             standbyImages.set(list?.standbyImages ?? [])
             worker.set(list, cluster: client.clusterID).forEach(perform)
             plan()

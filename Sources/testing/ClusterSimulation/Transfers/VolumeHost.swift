@@ -25,8 +25,11 @@ final class VolumeHost {
         _ = SimulatedReplica(process, SystemKeys.volumeTasks + node.name.utf8) {
             [unowned self] update in
             if case .snapshot = update {} else if update.writes.isEmpty { return }
-            _ = worker.set(
-                VolumeTasks(stored: update.writes.last?.value), cluster: process.clusterID)
+            let list = VolumeTasks(stored: update.writes.last?.value)
+            if let notes = list?.notes, notes.cluster == process.clusterID {
+                node.daemon?.agent.send(.notes(notes))
+            }
+            _ = worker.set(list, cluster: process.clusterID)
             planTasks()
         }
     }

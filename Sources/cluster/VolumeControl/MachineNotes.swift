@@ -1,0 +1,74 @@
+internal import ClusterModel
+internal import Volumes
+internal import Wire
+
+/// Has the machines keep the records of diverged copies and open losses, and takes them back into a
+/// restored store. Without its record, a standby copy that was set aside would be reused for the next.
+struct MachineNotes {
+    let draft: Draft
+
+    private var cluster: UInt64 { draft.context.cluster }
+
+    /// Returns the machines that may have notes which the store still lacks.
+    func recall() -> Set<String> {
+        Set(draft.view.machines.keys.sorted().filter { !recall(from: $0) })
+    }
+
+    /// Returns whether nothing is left to recall.
+    private func recall(from name: String) -> Bool {
+        guard let machine = draft.view.machines[name], let ledger = machine.ledger else {
+            return true
+        }
+        guard ledger.cluster == cluster else { return false }
+        guard let notes = ledger.notes, notes.cluster != cluster,
+            draft.work.tasks[name]?.notes?.cluster != cluster
+        else { return true }
+        for var copy in notes.copies where copy.machine == name && isForgotten(copy) {
+            guard draft.hasRoom else { return false }
+            (copy.role, copy.place) = (.diverged, .aside)
+            (copy.machineID, copy.cluster) = (machine.id, cluster)
+            draft.put(copy)
+        }
+        for loss in notes.losses
+        where !draft.transfers.losses.contains(where: { $0.id == loss.id }) {
+            guard draft.hasRoom else { return false }
+            draft.put(loss)
+        }
+        return true
+    }
+
+    private func isForgotten(_ copy: VolumeCopy) -> Bool {
+        let known = draft.transfers.copies.first { $0.id == copy.id && $0.machine == copy.machine }
+        return known?.cluster != cluster || known?.role == .standby
+    }
+
+    /// The new notes of those machines whose own are outdated. An earlier release keeps none.
+    var updates: [String: VolumeNotes] {
+        let wanted = wanted
+        var updates: [String: VolumeNotes] = [:]
+        for name in draft.view.machines.keys.sorted() where !draft.unrecalled.contains(name) {
+            guard let ledger = draft.view.machines[name]?.ledger else { continue }
+            let notes = wanted[name] ?? blank
+            if notes != ledger.notes ?? blank { updates[name] = notes }
+        }
+        return updates
+    }
+
+    private var blank: VolumeNotes { VolumeNotes(cluster: cluster) }
+
+    /// A copy that is being put in place is known by its stamp instead.
+    private var wanted: [String: VolumeNotes] {
+        let installed = draft.transfers.operations.filter { $0.phase == .installing }.map(\.copy)
+        var all: [String: VolumeNotes] = [:]
+        for copy in draft.transfers.copies
+        where copy.role == .diverged && copy.place == .aside && !installed.contains(copy.id) {
+            all[copy.machine, default: blank].copies.append(copy)
+        }
+        for loss in draft.transfers.losses where !loss.accepted {
+            var names = draft.groups.filter { $0.data.isRelated(to: loss.contents) }.map(\.machine)
+            if let copy = draft.transfers.copy(with: loss) { names.append(copy.machine) }
+            for name in Set(names).sorted() { all[name, default: blank].losses.append(loss) }
+        }
+        return all
+    }
+}
