@@ -95,6 +95,23 @@ extension ControllerHarness {
         #expect(cluster.bindings.map(\.machine) == [home])
     }
 
+    @Test func aNewStateDirectoryWaitsWhileAnUnusedVolumeHasItsName() throws {
+        var cluster = ControllerHarness.three()
+        var made = VolumeBinding(
+            try UnitName("made.service"), UnitVolume(.podman, "data"), on: "m3")
+        made.isPlaceholder = true
+        cluster.store(made, isStored: true)
+        try cluster.start("db", withData + "MachineID=m1")
+        #expect(cluster.places("db") == [])
+        #expect(cluster.reasons["db.service"]?.contains("'martlet volume remove data'") == true)
+        cluster.store(made, isStored: false)
+        try cluster.settle()
+        #expect(cluster.places("db") == ["m1"])
+        cluster.store(made, isStored: true)
+        try cluster.start("dump")
+        #expect(cluster.places("dump") == ["m1"])
+    }
+
     @Test func theReasonNamesTheVolumeAndTheWayOut() throws {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("db")

@@ -10,6 +10,10 @@ extension Placement {
         guard !isStored || !volumeTable.bindings(of: binding.unit).contains(binding) else { return }
         volumeTable.set(binding, isStored: isStored)
         free(machines.place(of: binding.machine))
+        // It may have kept a unit from every machine; see `VolumeTable.kindMismatch`.
+        if binding.volume.kind == .podman, binding.isAbandoned || !isStored {
+            for host in machines.hosts.indices { free(host) }
+        }
         guard let job = places[binding.unit.description].map({ Int($0) }) else { return }
         touch(job)
         touchFollowers(of: job)

@@ -97,6 +97,11 @@ extension Placement {
         guard sites.allSatisfy({ $0.isOn(machine) && $0.movingTo.isEmpty }) else {
             return .withoutData
         }
+        if extras[job]?.keepsData == true, let kind = jobs[job].kind {
+            let named = volumes(of: job, as: kind)
+            guard volumeTable.kindMismatch(for: jobs[job].name, using: named, sites: sites) == nil
+            else { return .withoutData }
+        }
         // The followers of a unit that has data of its own cannot drive it away.
         let isHeld = extras[job]?.keepsData == true && !ownSites(of: job).isEmpty
         for keeper in isHeld ? [job] : dataKeepers(of: job) {
@@ -187,6 +192,11 @@ extension Placement {
     /// What a pending unit's data has to do with it, and the way out.
     mutating func dataReason(_ job: Int) -> String? {
         let sites = dataSites(of: job)
+        if extras[job]?.keepsData == true, let kind = jobs[job].kind {
+            let named = volumes(of: job, as: kind)
+            let reason = volumeTable.kindMismatch(for: jobs[job].name, using: named, sites: sites)
+            if let reason { return reason }
+        }
         guard let site = sites.first else { return oldCopyReason(job) }
         if let held = sites.first(where: { !$0.movingTo.isEmpty }) {
             return "the \(held.volume) is switching to a copy on '\(held.movingTo)'"

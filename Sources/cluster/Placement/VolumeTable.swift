@@ -13,8 +13,8 @@ package struct VolumeBinding: Equatable, Sendable {
     package var movingTo = ""
     /// That hold has ended, and the unit may return even to a cordoned machine.
     package var resumes = false
-    /// No unit has had the volume yet, and one of any namespace may take it.
-    package var isUnclaimed = false
+    /// No unit has had the volume yet.
+    package var isPlaceholder = false
     /// The store was restored, and another machine may have a newer copy.
     package var isInDoubt = false
 
@@ -35,7 +35,10 @@ package struct VolumeBinding: Equatable, Sendable {
             + (unit.template == nil || volume.kind == .sticky ? "" : " --machine \(machine)")
     }
 
-    func admits(_ other: UnitName) -> Bool { isUnclaimed || unit.namespace == other.namespace }
+    /// A volume that was made without a namespace may join any.
+    func admits(_ other: UnitName) -> Bool {
+        isPlaceholder && unit.namespace == nil || unit.namespace == other.namespace
+    }
 
     /// False for a machine that was installed again under the same name.
     func isOn(_ machine: Machine) -> Bool {
@@ -95,6 +98,24 @@ struct VolumeTable: Equatable, Sendable {
     func shared(_ volume: UnitVolume, with unit: UnitName) -> VolumeBinding? {
         let bindings = copies(of: volume).filter { $0.isShared(with: unit) }.flatMap(\.current)
         return bindings.first { $0.unit.instance == unit.instance } ?? bindings.first
+    }
+
+    /// Why a unit with these volumes must wait: an unused podman volume has the name of one of its state
+    /// directories that is not among `sites`, and was probably meant for that.
+    func kindMismatch(for unit: UnitName, using volumes: [UnitVolume], sites: [VolumeBinding])
+        -> String?
+    {
+        for volume in volumes
+        where volume.kind == .stateDirectory && !sites.contains(where: { $0.volume == volume }) {
+            let twin = UnitVolume(.podman, volume.name)
+            guard !volumes.contains(twin), let made = shared(twin, with: unit), made.isPlaceholder
+            else { continue }
+            let name = twin.fullName(in: String(made.unit.namespace ?? ""))
+            return "'\(name)' was made as a podman volume, so the \(volume) would start empty. "
+                + "If it should, run 'martlet volume remove \(name)'. To keep the data, export the "
+                + "volume, destroy the unit, remove the volume, run 'martlet unit load', and import it"
+        }
+        return nil
     }
 
     /// Stores or removes the binding with this unit, volume and machine.

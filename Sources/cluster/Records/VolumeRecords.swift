@@ -11,7 +11,7 @@ extension VolumeBinding {
             unit, volume, on: record.machine, machineID: record.machineID,
             isAbandoned: record.abandoned)
         (movingTo, resumes) = (record.movingTo, record.resumes)
-        isUnclaimed = record.isUnclaimed
+        isPlaceholder = record.isPlaceholder
     }
 
     package var record: VolumeRecord {
