@@ -40,6 +40,13 @@ struct LossTests {
             MachineVolumes(on: "m1", bench.view).refusal?.contains("diverged copy of 'db'") == true)
     }
 
+    @Test func aPromotionNamesTheHostPathsThatStayBehind() throws {
+        let start = "ExecStart=\nExecStart=/usr/bin/podman run -v /srv/logs:/logs db"
+        let request = try afterLoss("Standby=10s\n[Service]\n" + start).request
+        let warnings = request.hostPathWarnings(for: try request.promote(from: nil).0)
+        #expect(warnings.map { $0.contains("'/srv/logs' behind on 'm1'") } == [true])
+    }
+
     @Test func onlyAVolumeWithoutAnyCopyIsRestored() {
         #expect(LostVolumePlan(Bench().view) { _ in 7 }.restores.isEmpty)
         let lost = LostVolumePlan(afterLoss("").view) { _ in 7 }

@@ -69,6 +69,15 @@ package struct VolumeRequest {
             + "reaches the store again, because it has no Exclusive=yes"
     }
 
+    /// One for each unit that the operation takes away from a writable path of its machine.
+    package func hostPathWarnings(for operation: VolumeOperation) -> [String] {
+        guard operation.target != operation.source else { return [] }
+        var specs = SpecCache(view)
+        return operation.contents.units.compactMap {
+            specs.warning(aboutMoving: $0, from: operation.source)
+        }.map { "warning: \($0)" }
+    }
+
     /// An online machine that has some copy, which may be newer than any backup.
     package var machineWithCopy: String? {
         VolumeList(view.volumes ?? [], machines: view.machines, transfers: view.volumeTransfers)

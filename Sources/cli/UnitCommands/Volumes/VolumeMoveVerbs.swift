@@ -51,13 +51,7 @@ package struct VolumeMoveVerb: Verb {
                 ]),
                 or: "'\(volume.name)' is on '\(target)' already".printable)
         }
-        var specs = SpecCache(client.view)
-        for unit in operation.contents.units {
-            guard let warning = specs.warning(aboutMoving: unit, from: operation.source) else {
-                continue
-            }
-            session.note("warning: \(warning.printable)")
-        }
+        for warning in request.hostPathWarnings(for: operation) { session.note(warning.printable) }
         operation.rate = rate?.bytes ?? 0
         try client.carryOut(
             operation, "move \(names) to '\(target)'", done: "moved \(names) to '\(target)'",
@@ -104,6 +98,7 @@ package struct VolumePromoteVerb: Verb {
             ("the copy on '\(copy.machine)' \(origin) \(UTC.text(seconds: time)), \(Formatting.age(of: time)) ago. "
                 + "It lacks what was written on '\(operation.source)' since").printable)
         if let warning = request.fencingWarning { session.note(warning.printable) }
+        for warning in request.hostPathWarnings(for: operation) { session.note(warning.printable) }
         let what = "promote the copy of \(names) on '\(copy.machine)'"
         try session.confirm(yes, what.printable)
         try client.carryOut(
