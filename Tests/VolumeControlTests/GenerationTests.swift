@@ -114,6 +114,23 @@ struct GenerationTests {
         #expect(throws: RequestError.self) { try bench.request.promote(from: "m2") }
     }
 
+    @Test(
+        arguments: [(0, ""), (4_400, ""), (5_000, ""), (5_600, ""), (1_000, "m1"), (9_000, "m2")]
+            as [(UInt64, String)])
+    func onlyAClearlyNewerCopyIsRecommended(_ timeOnM2: UInt64, _ best: String) {
+        report("m2", .owned, 5)
+        for (name, time) in [("m1", 5_000), ("m2", timeOnM2)] {
+            var machine = bench.view.machines[name]
+            machine?.inventory?.volumes = [
+                VolumeUsage(name: "db", kind: .stateDirectory, modified: time)
+            ]
+            bench.apply(.machine(name, machine))
+        }
+        bench.run()
+        #expect(record.bestMachine == best)
+        #expect(record.doubt.contains("abandon db --use MACHINE") == best.isEmpty)
+    }
+
     @Test func aVolumeThatMovedWithoutItsUnitIsFollowed() {
         report("m1", .departed, 5, to: "m2", exists: false)
         report("m2", .departed, to: "m3", exists: false)

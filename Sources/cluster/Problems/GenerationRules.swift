@@ -17,13 +17,18 @@ extension ClusterView {
         // Without another copy to choose, a lost machine is all that there is to say.
         let doubtful = current.filter {
             !$0.doubt.isEmpty
-                && (machines.has($0.machine, id: $0.machineID) || !$0.bestMachine.isEmpty)
+                && (machines.has($0.machine, id: $0.machineID) || !$0.bestMachine.isEmpty
+                    || hasChoice(for: $0))
         }
         return Dictionary(grouping: vanished + doubtful) { "\($0.machine)/\($0.fullName)" }
             .map { place, records in
                 records[0].doubt.isEmpty
                     ? vanishing(of: records, at: place) : doubt(about: records, at: place)
             }
+    }
+
+    private func hasChoice(for record: VolumeRecord) -> Bool {
+        machines.values.count { $0.hasInPlace(record.volume) } > 1
     }
 
     private func severity(for records: [VolumeRecord]) -> Problem.Severity {

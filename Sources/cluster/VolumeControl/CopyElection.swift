@@ -1,5 +1,7 @@
 internal import Base
 internal import ClusterModel
+internal import Placement
+internal import Records
 internal import UnitFiles
 internal import Volumes
 internal import Wire
@@ -118,15 +120,31 @@ struct CopyElection {
                 reason: "it was last on '\(name)', where another unit has a volume of its name")
         }
         let followers = followers(of: winner)
-        let rival = machines.keys.sorted().first { other in
+        let rivals = machines.keys.sorted().filter { other in
             other != name && hasCopy(other) && !isTaken(other)
                 && mayBeNewer(on: other, than: winner, isFollower: followers.contains(other))
         }
-        return rival.map {
-            Doubt(
-                reason: "it is not known whether \(describe(name)) or \(describe($0)) is newer",
-                best: hasCopy(name) && modified(on: name) >= modified(on: $0) ? name : $0)
+        return rivals.isEmpty ? nil : doubt(among: [name] + rivals)
+    }
+
+    /// Reported times of files lag behind, so only a long lead speaks for a copy.
+    private func doubt(among names: [String]) -> Doubt {
+        let reason =
+            "it is not known whether \(names.map(describe).joined(separator: " or ")) is newer"
+        let present = names.filter(hasCopy)
+        let best = present.first { name in
+            present.allSatisfy { $0 == name || isClearlyNewer(on: name, than: $0) }
         }
+        if let best { return Doubt(reason: reason, best: best) }
+        let command = VolumeBinding(records[0])?.abandonCommand ?? "martlet volume abandon"
+        return Doubt(
+            reason: "\(reason). The reported times do not decide that, so compare the files, "
+                + "and run '\(command) --use MACHINE'")
+    }
+
+    private func isClearlyNewer(on name: String, than other: String) -> Bool {
+        let (time, rival) = (modified(on: name), modified(on: other))
+        return rival != 0 && time > rival && time - rival > VolumeSurvey.lagSeconds
     }
 
     /// An earlier release hands a volume over without a stamp, and a reset deletes the stamps.
@@ -184,7 +202,7 @@ struct CopyElection {
     private func describe(_ name: String) -> String {
         let time = modified(on: name)
         return "the copy on '\(name)'"
-            + (time == 0 ? "" : " (changed at \(UTC.text(seconds: time)))")
+            + (time == 0 ? "" : " (changed at \(UTC.text(seconds: time)) or later)")
     }
 }
 

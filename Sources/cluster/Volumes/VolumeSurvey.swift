@@ -19,6 +19,9 @@ package struct VolumeSurvey: Equatable, Sendable {
     private var published: VolumeInventory?
     private var duration = Instant.Span(nanoseconds: 0)
 
+    /// How far a published time of modification can be behind, with room for slow measurements.
+    package static let lagSeconds = 2 * Limits.notableAge
+
     package init() {}
 
     /// Whether an entry of podman's folder of volumes is a named volume.

@@ -28,7 +28,7 @@ final class VolumeOperator {
             $0.subject.kind == .volume && $0.severity == .error
         }
         for error in errors { world.note("health: \(error.sentence); \(error.command)") }
-        let hasActed = errors.contains { run($0.command, view) }
+        let hasActed = errors.contains { run($0.command, view) || compareFiles($0.cause, view) }
         hasGivenUp =
             !errors.isEmpty && !hasActed
             && world.nodes.contains { $0.membership != .member && $0.disk.current != nil }
@@ -39,6 +39,14 @@ final class VolumeOperator {
         let value = { (flag: String) in words.firstIndex(of: flag).map { words[$0 + 1] } }
         if words.contains("promote") { return promote(from: value("--from"), view) }
         return value("--use").map { use($0, view) } ?? false
+    }
+
+    /// Does what a problem asks for if it recommends none of the copies that it names.
+    private func compareFiles(_ cause: String, _ view: ClusterView) -> Bool {
+        guard cause.contains("--use MACHINE") else { return false }
+        let named = world.nodes.filter { $0.isRegistered && cause.contains("copy on '\($0.name)'") }
+        let newest = named.max { ($0.disk.current ?? -1) < ($1.disk.current ?? -1) }
+        return newest.map { use($0.name, view) } ?? false
     }
 
     private func promote(from machine: String?, _ view: ClusterView) -> Bool {
