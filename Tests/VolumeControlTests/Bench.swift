@@ -19,6 +19,7 @@ final class Bench {
     var broken: String?
     /// What the sending tasks report.
     var freshStarts: [VolumeFreshStart] = []
+    var pulls = StandbyImages()
     private var work = VolumeWork()
     private var controller = VolumeController()
     private var now = Instant.zero + .seconds(1_000_000)
@@ -130,7 +131,7 @@ final class Bench {
         }
         work.apply(
             KeyValue(key: SystemKeys.volumeReports + machine),
-            VolumeTaskReports(reports: reports).encoded)
+            pulls.addingFailures(to: VolumeTaskReports(reports: reports))?.encoded)
     }
 
     private func placeUnit() {

@@ -17,6 +17,19 @@ struct StandbyImageTests {
         #expect(bench.standbyImages.isEmpty)
     }
 
+    @Test func aPullThatKeepsFailingIsAProblem() {
+        let bench = Bench("Standby=1m\nImage=db:1")
+        bench.pulls.set([VolumeImage(unit: "db.service", image: "db:1")])
+        for (failure, count) in [("denied", 0), ("denied", 1), (nil, 0)] as [(String?, Int)] {
+            let now = Instant(nanoseconds: bench.time)
+            _ = bench.pulls.next(at: now)
+            bench.pulls.finished(failure: failure, at: now)
+            bench.run(300)
+            #expect(
+                bench.problems.filter { $0.hasSuffix("cannot pull 'db:1': denied") }.count == count)
+        }
+    }
+
     @Test func aFailedPullIsRepeatedAndHoldsUpNoOther() {
         let images = ["broken", "db"].map { VolumeImage(unit: $0, image: $0) }
         var (standby, pulls) = (StandbyImages(), [String]())
@@ -26,7 +39,7 @@ struct StandbyImageTests {
             guard let next = standby.next(at: now) else { continue }
             #expect(standby.due == .never)
             pulls.append("\(minute) \(next.image)")
-            standby.finished(hasFailed: next == images[0], at: now)
+            standby.finished(failure: next == images[0] ? "denied" : nil, at: now)
         }
         #expect(pulls == ["1 broken", "2 db", "6 broken"])
     }

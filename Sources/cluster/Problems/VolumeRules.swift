@@ -17,7 +17,7 @@ extension ClusterView {
                 after: Limits.standbySlack)
         }
         return old + missingStandbys.map { $0.excused(if: reboots.isAnyUnderWay) } + stuck
-            + volumeTransfers.copies.compactMap(vanished)
+            + volumeTransfers.copies.compactMap { vanished($0) ?? missingImage($0) }
             + volumeTransfers.backups.compactMap { finding(of: $0, at: now) }
     }
 
@@ -68,6 +68,13 @@ extension ClusterView {
             problem(
                 "volume", .volumeLost, copy.contents, cause, run: remedy(forLost: copy.contents)),
             after: Limits.standbySlack)
+    }
+
+    private func missingImage(_ copy: VolumeCopy) -> Finding? {
+        guard copy.role == .standby, !copy.imageFailure.isEmpty else { return nil }
+        let cause =
+            "has a standby copy on '\(copy.machine)', where its units could not start: \(copy.imageFailure)"
+        return Finding(problem("standby-image", .standbyMissing, copy.contents, cause))
     }
 
     private var missingStandbys: [Finding] {

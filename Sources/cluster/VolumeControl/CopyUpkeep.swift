@@ -21,7 +21,9 @@ struct CopyUpkeep {
         }
         for copy in draft.transfers.copies where copy.role == .standby || copy.role == .previous {
             let role = role(of: copy)
-            draft.change(copy) { $0.role = role }
+            draft.change(copy) {
+                ($0.role, $0.imageFailure) = (role, draft.work.imageFailure(for: copy))
+            }
         }
     }
 

@@ -37,6 +37,7 @@ struct Handover {
         // The source's clock may be wrong.
         copy.time = min(max(operation.progress?.frozenAt ?? 0, operation.since), draft.context.time)
         copy.fenced = isFenced
+        copy.imageFailure = draft.work.imageFailure(for: copy)
         for old in draft.transfers.copies(of: operation.contents) where old.role == .standby {
             copy.reboot = old.reboot
             if isRecreated, old.contents.volumes == copy.contents.volumes {

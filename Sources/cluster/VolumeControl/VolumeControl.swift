@@ -105,6 +105,16 @@ package struct VolumeWork: Equatable, Sendable {
 
     func hasAnnouncedReboot(_ machine: String) -> Bool { reports[machine]?.rebooting == true }
 
+    /// Why the copy's machine lacks an image of its units; empty if it reports no failure.
+    func imageFailure(for copy: VolumeCopy) -> String {
+        let missing = reports[copy.machine]?.missingImages.first {
+            copy.contents.units.contains($0.unit)
+        }
+        return missing.map {
+            String("cannot pull '\($0.image)': \($0.failure)".prefix(Limits.reason))
+        } ?? ""
+    }
+
     func report(_ task: String, by machine: String) -> VolumeTaskReport? {
         reports[machine]?.reports.first { $0.name == task }
     }

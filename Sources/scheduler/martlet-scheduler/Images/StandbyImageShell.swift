@@ -6,13 +6,15 @@ import Wire
 
 /// Performs the pulls of `StandbyImages`.
 final class StandbyImageShell {
+    /// Called after each pull.
+    var onPull: () -> Void = {}
     private let loop: Loop
     private let images: ImageShell
     private let log: Log
     /// martlet-container deletes no image that this file names.
     private let path: String
     private var listed: [VolumeImage]?
-    private var standby = StandbyImages()
+    private(set) var standby = StandbyImages()
     private var timer: Timer?
 
     init(on loop: Loop, _ options: Options, _ images: ImageShell, _ log: Log) {
@@ -52,7 +54,8 @@ final class StandbyImageShell {
                     "cannot pull '\(next.image)' for the standby copy of '\(next.unit)': \(failure)"
                 )
             }
-            standby.finished(hasFailed: failure != nil, at: loop.now)
+            standby.finished(failure: failure, at: loop.now)
+            onPull()
             plan()
         }
     }

@@ -45,6 +45,7 @@ final class VolumeShell {
             if let reason = $0 { log.warning("cannot report on this machine's volumes: \(reason)") }
         }
         timer = Timer(on: client.loop) { [weak self] _ in self?.plan() }
+        standbyImages.onPull = { [weak self] in self?.plan() }
     }
 
     /// A machine that the cluster has not admitted may have the name, and so the tasks, of another.
@@ -80,7 +81,8 @@ final class VolumeShell {
         guard let timer else { return }
         worker.plan(at: client.loop.now, user: sampler.user).forEach(perform)
         if worker.due != .never { timer.start(at: worker.due) }
-        guard exchange(&published, with: worker.reports) != worker.reports else { return }
+        let next = standbyImages.standby.addingFailures(to: worker.reports)
+        guard exchange(&published, with: next) != next else { return }
         reports.set(SystemKeys.volumeReports + options.machine.utf8, published?.encoded)
     }
 
