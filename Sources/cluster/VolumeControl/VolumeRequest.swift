@@ -94,6 +94,16 @@ package struct VolumeRequest {
             && group.copyObstacle(view.machines) == nil
     }
 
+    /// Whether an operation may have stopped the units, or renamed the volumes, since this view.
+    package func isOvertaken(in later: ClusterView) -> Bool {
+        later.volumeTransfers.operations(on: group.data).contains(where: \.holdsUnits)
+            || !group.records.allSatisfy { old in
+                (later.volumes ?? []).contains {
+                    !$0.abandoned && $0.copy == old.copy && $0.key == old.key
+                }
+            }
+    }
+
     /// The instances of a template each have their own data under one name.
     package func canUseBackup(of data: VolumeSet) -> Bool {
         let isOfSibling =

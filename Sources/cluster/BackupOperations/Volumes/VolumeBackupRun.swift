@@ -120,7 +120,11 @@ package struct VolumeBackupRun {
         let name = BackupName(
             schedule, revision: (kept.map(\.revision).max() ?? 0) + 1,
             of: BackupName.snapshotPrefix + group.data.backupLabel)
-        taken.append(try take(name, of: group, view, place))
+        do { taken.append(try take(name, of: group, view, place)) } catch {
+            // It stays due, and the next run finds the volumes in their new place.
+            guard isForced || !isOvertaken(group, since: view) else { return }
+            throw error
+        }
         (status.time, status.intervalSeconds, status.failure) = (name.time, interval, "")
     }
 
@@ -132,6 +136,10 @@ package struct VolumeBackupRun {
             try runCommands(of: group, view)
             try session.export(group, receive: add)
         }
+        // Volumes are renamed one by one, so some could be missing, or be of another copy.
+        guard group.data.outermostVolumes.count == 1 || !isOvertaken(group, since: view) else {
+            throw BackupFailure("the volumes were moved or replaced meanwhile. Try again")
+        }
         guard index.size > 0 else { throw BackupFailure("it does not exist on '\(group.machine)'") }
         // The backup is worth most if the machine has just been lost.
         let losses =
@@ -140,6 +148,11 @@ package struct VolumeBackupRun {
         index.freshStart = losses.freshStarts.last { !$0.isAccepted } ?? losses.freshStarts.last
         try place.vault.commit(index)
         return index
+    }
+
+    private func isOvertaken(_ group: VolumeGroup, since view: ClusterView) -> Bool {
+        guard let later = try? session.volumeView() else { return false }
+        return VolumeRequest(group, in: view).isOvertaken(in: later)
     }
 
     private func runCommands(of group: VolumeGroup, _ view: ClusterView) throws {
