@@ -80,6 +80,26 @@ import Wire
                 && cluster.view.webhookStatuses[.problems]?.failure == "")
     }
 
+    @Test(arguments: ["writes-lost", "volume-began-again", "volume-diverged"])
+    mutating func lostDataIsAnnouncedWithItsPlaceUntilItIsPruned(_ kind: String) throws {
+        let data = VolumeSet(volumes: [VolumeName(name: "db")], units: ["db.service"])
+        let copy = VolumeCopy(id: 7, data: data, machine: "m2")
+        var loss = VolumeLoss(
+            id: 1, kind: kind == "writes-lost" ? .lostWrites : .beganAgain, data: data,
+            machine: "m2", copy: 7, successor: "m1", accepted: kind == "volume-diverged")
+        write([.write(copy.key, copy.encoded), .write(loss.key, loss.encoded)])
+        pass(20)
+        changeLeader()
+        pass(20)
+        let sent = try #require(bodies.last?["problems"]?.items?.first)
+        #expect(notices.count == 1 && sent["kind"]?.text == kind)
+        #expect(bodies.last?["text"]?.text?.contains("/db/copy-0000000000000007/data") == true)
+        loss.accepted = true
+        write([.write(copy.key, nil), .write(loss.key, loss.encoded)])
+        pass(20)
+        #expect(notices.map { $0.hasPrefix("resolved") } == [false, true])
+    }
+
     @Test mutating func aProblemIsAnnouncedOnceAcrossAChangeOfLeader() {
         setClock(100, for: 20)
         let since = cluster.problems.first?.since

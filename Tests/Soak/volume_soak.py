@@ -10,9 +10,9 @@ import disasters
 from application import LEDGER, machines
 from backup_bucket import BUCKET, KEY_ID, SECRET, minio
 from compose_site import SHOP, await_rows, get, serving
-from data_faults import NAME, VOLUME, add_standby, certificate
+from data_faults import NAME, VOLUME, add_standby, certificate, write_off
 from image_nodes import main, node, rig, until
-from releases import FOLDER, bundle, martlet, problem_kinds, sh
+from releases import FOLDER, bundle, martlet, problem_kinds, query, sh
 from volume_copies import VOLUMES, home, kept_copies, next_standby, prune_diverged, rows, states
 
 NODES = ["n1", "n2", "n3", "n4"]
@@ -94,6 +94,32 @@ def test_twenty_standby_copies_start_and_pass_amcheck():
             pauses.append(row["pause_ms"])
     print("pauses in ms:", sorted(pauses))
     assert min(pauses) > 0 and len(kept_copies(row["machine"], VOLUME)) <= 2
+
+
+def test_an_emptied_database_returns_from_the_standby_copy_that_was_set_aside():
+    def losses():
+        return [row for row in (query("health") or {}).get("problems", []) if row["kind"] == "volume-began-again"]
+
+    saved = set(json.loads(get("/rows")))
+    with serving("the volume is emptied, and the old copy promoted", may_fail=True):
+        martlet("unit", "stop", "shop:db")
+        standby = next_standby(VOLUME, after=time.time() + 1)["machine"]
+        emptied = time.monotonic()
+        sh(home(VOLUME), f"mkdir /var/emptied; mv {VOLUMES}/{VOLUME}/_data/* /var/emptied; rm -r /var/emptied")
+        martlet("unit", "start", "shop:db")
+        await_rows(machines().values())
+        assert saved and not saved & set(json.loads(get("/rows")))
+        # The second copy of the new database would reuse the files of the good one.
+        for _ in range(2):
+            next_standby(VOLUME, after=time.time())
+        (loss,) = until("the loss is reported", losses)
+        assert any(path in loss["cause"] for path in kept_copies(standby, VOLUME)), loss
+        martlet(*loss["command"].split()[1:], "--yes")
+        write_off(emptied, time.monotonic())
+    assert home(VOLUME) == standby and not losses()
+    martlet("volume", "prune", NAME, "--yes")
+    next_standby(VOLUME, after=time.time())
+    until("the cluster is healthy", lambda: problem_kinds() == set())
 
 
 def test_the_database_switches_before_its_machine_reboots():

@@ -146,6 +146,40 @@ struct GenerationTests {
         #expect(bench.home == "m1" && record.generation > 5 && record.cluster == 2)
     }
 
+    /// Such a machine has only its inventory.
+    @Test(arguments: [false, true])
+    func aFollowerOfAnEarlierReleaseIsARivalOnlyWithTheVolumeInPlace(_ isInPlace: Bool) {
+        bench.boot("m2")
+        var machine = bench.view.machines["m2"]
+        if isInPlace { machine?.inventory = bench.view.machines["m1"]?.inventory }
+        bench.apply(.machine("m2", machine))
+        bench.run()
+        #expect(bench.home == "m1" && record.doubt.isEmpty != isInPlace && bench.tasks.isEmpty)
+    }
+
+    @Test func aMoveToAMachineOfAnEarlierReleaseIsFollowed() {
+        var machine = bench.view.machines["m3"]
+        machine?.inventory = bench.view.machines["m1"]?.inventory
+        bench.apply(.machine("m3", machine))
+        report("m1", .departed, 5, to: "m3", exists: false)
+        bench.run()
+        #expect(bench.home == "m3" && record.doubt == "" && record.generation > 5)
+    }
+
+    /// Its record has no generation, and the old machine still has the highest stamp.
+    @Test func aPromotionByALeaderOfAnEarlierReleaseIsNotUndone() {
+        bench.cluster = 1
+        var moved = record
+        bench.apply(.volume(moved, isStored: false))
+        moved.confirm(generation: 0, in: 0)
+        (moved.machine, moved.machineID) = ("m2", "m2")
+        bench.apply(.volume(moved, isStored: true))
+        report("m1", .owned, 5, followers: ["m2"])
+        report("m2", .unstamped)
+        bench.run()
+        #expect(bench.home == "m2" && record.doubt == "" && record.generation > 5)
+    }
+
     @Test func aVanishedVolumeIsNotCopiedAndCanStartEmptyInPlace() throws {
         report("m1", .owned, 5, exists: false)
         bench.run()
