@@ -7,6 +7,9 @@ import Wire
 
 /// The unit that takes a `Census` of another's volumes before each start, also those of `Restart=`.
 /// As a command of that unit it would run as root with the unit's environment and limits.
+///
+/// It is apart from `martlet-volume@.service`, whose failure has to prevent the start. A census that
+/// fails or times out must not, and it also covers relative mounts that are no volumes yet.
 struct CensusUnit {
     private let unit: String
     private let directory: String
