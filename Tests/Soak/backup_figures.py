@@ -113,12 +113,13 @@ def measure_files(count):
 
 
 def setup():
-    SHOP.boot()
-    SHOP.deploy()
+    SHOP.boot(members=1)
+    # The data then crosses the network on its way to the member.
+    martlet("machine", "cordon", "n1")
     file = PROJECT / "compose.yaml"
     volume = f"\n  pgdata: {{x-martlet: {{backup: {POLICY}}}}}\n"
     file.write_text(file.read_text().replace("\n  pgdata:\n", volume))
-    compose("up", "--no-build")
+    compose("up", "db")
     # Otherwise the log of the first load would be a third of the volume.
     sql("ALTER SYSTEM SET max_wal_size = '80MB'", "SELECT pg_reload_conf()")
     sql("CREATE TABLE big (n bigint PRIMARY KEY, pad text)")

@@ -43,6 +43,55 @@ import Testing
                 == "2 0")
     }
 
+    /// Each page of the table has a run of zeros, as PostgreSQL's do.
+    @Test func resticStoresATableOnceWhenAFileBeforeItGrows() throws {
+        let volume = try TestVolume(
+            "seq 9 >a; seq -f %08191g 1100 | tr 0 '\\0' >table; ln table z; mkdir zz")
+        for name in ["1.tar", "2.tar"] {
+            var archive: [UInt8] = []
+            try ArchiveWriter.pack(volume.root + "/db") { archive += $0 }
+            try SmallFile.replace("\(volume.root)/\(name)", archive)
+            try volume.sh("seq 9000 >db/a")
+        }
+        let added = try volume.sh(
+            """
+            mkdir out; tar xf 2.tar -C out 2>&1; diff -r db out
+            export RESTIC_PASSWORD=test RESTIC_REPOSITORY=repository
+            restic init >/dev/null
+            restic --no-cache backup --quiet --json ?.tar | grep -o '"data_added":[0-9]*' | cut -d: -f2
+            """)
+        #expect((9 << 20..<12 << 20).contains(try #require(Int(added))))
+    }
+
+    @Test func marksAreNeverPutInsideAFile() throws {
+        // The outer header has the size 0, as that of a file of 8 GiB does, and the content is an archive.
+        let volume = try TestVolume(
+            """
+            truncate -s 9M big; tar c --format=ustar big | head -c 512 >../inner
+            touch empty; tar c --format=posix --pax-option=size:=512 empty | head -c 1536 >../a.tar
+            cat ../inner >>../a.tar
+            """)
+        let archive = try SmallFile.read(volume.root + "/a.tar", limit: 1 << 20)
+        #expect(try marked(archive) == archive)
+        #expect(try marked(Array(archive.suffix(512))).count == 1_024 + (513 << 10))
+        var generator = SeededGenerator(seed: 1, name: "headers")
+        for _ in 0..<300 {
+            var changed = Array(archive.prefix(1_024 + Int(generator.below(512))))
+            changed[Int(generator.below(640))] = UInt8(generator.below(64))
+            #expect(try Array(marked(changed).suffix(changed.count)) == changed)
+        }
+    }
+
+    private func marked(_ archive: [UInt8]) throws -> [UInt8] {
+        var (rest, output) = (archive[...], [UInt8]())
+        var marks = ChunkMarks { count in
+            defer { rest = rest.dropFirst(count) }
+            return Array(rest.prefix(count))
+        }
+        try marks.copy { output += $0 }
+        return output
+    }
+
     @Test func copiesOfTheSameFilesGiveTheSameArchive() throws {
         // Only root can fix the process ID that tar writes for a sparse file.
         let hole = geteuid() == 0 ? "truncate -s 9M hole" : ":"

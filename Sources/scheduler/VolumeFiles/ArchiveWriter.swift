@@ -62,7 +62,8 @@ struct ArchiveWriter {
         let (tar, hash) = (
             try Tool(fixedProcessID + ["tar"] + TarFormat.options + options), SHA256()
         )
-        while let bytes = try tar.output?.read(upTo: Frames.part), !bytes.isEmpty {
+        var marks = ChunkMarks { try tar.output?.read(upTo: $0) ?? [] }
+        try marks.copy { bytes in
             hash.update(bytes)
             try send(bytes)
         }

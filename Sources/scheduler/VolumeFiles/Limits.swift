@@ -15,6 +15,10 @@ enum Limits {
     static let mountCheck: UInt32 = 1
     /// The frames of an archive that may be unacknowledged.
     static let window = 4
+    /// The bytes of a mark in an archive: whole blocks, and more than restic's smallest chunk.
+    static let mark = 513 << 10
+    /// The size from which a file lies between two marks, and their mean distance among smaller files.
+    static let markDistance = 8 << 20
     /// The passes before the units are frozen or stopped. They end early with one that is this quick.
     static let passes = 4
     static let quickPass = Instant.Span.seconds(1)

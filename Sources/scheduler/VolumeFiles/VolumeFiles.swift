@@ -8,7 +8,8 @@
 /// - `TreeScan` and `Manifest` find the changes that rsync's check of size and time would miss.
 /// - `Census` notices that a volume has lost all its files.
 /// - `Relay` carries rsync's protocol to the other machine's scheduler.
-/// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives.
+/// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives, which
+///   `ChunkMarks` prepares for restic.
 /// - `FileArchive` packs a large relative mount that is only read as an image.
 /// - `MountHelper` makes a volume of a relative mount that is written to, and brings local edits there.
 ///
