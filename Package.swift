@@ -203,7 +203,7 @@ let package = Package(
             "cluster/Diagnostics",
             [
                 "ClusterModel", "Timeline", "UnitFiles", "Client", "Daemon", "EventLoop", "TLS",
-                "YAML", "Wire", "Base",
+                "ImageFormat", "YAML", "Wire", "Base",
             ]),
         library("cluster/Readiness", ["Base"]),
         library("cluster/Placement", ["Readiness", "UnitFiles", "Base"]),
@@ -357,7 +357,7 @@ let package = Package(
             "scheduler/VolumeFiles",
             [
                 "Volumes", "ReleaseBundle", "Containers", "UnitFiles", "Daemon", "Client", "TLS",
-                "EventLoop", "CLinux", "Wire", "Base",
+                "ImageFormat", "EventLoop", "CLinux", "Wire", "Base",
             ]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         library(

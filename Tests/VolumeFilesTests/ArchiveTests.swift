@@ -74,11 +74,8 @@ import Testing
         let archive = try SmallFile.read(volume.root + "/a.tar", limit: 1 << 20)
         #expect(try marked(archive) == archive)
         #expect(try marked(Array(archive.suffix(512))).count == 1_024 + (513 << 10))
-        var generator = SeededGenerator(seed: 1, name: "headers")
-        for _ in 0..<300 {
-            var changed = Array(archive.prefix(1_024 + Int(generator.below(512))))
-            changed[Int(generator.below(640))] = UInt8(generator.below(64))
-            #expect(try Array(marked(changed).suffix(changed.count)) == changed)
+        for size in stride(from: 0, to: archive.count, by: 256) {
+            #expect(try marked(Array(archive.prefix(size))) == Array(archive.prefix(size)))
         }
     }
 

@@ -12,7 +12,7 @@
 /// - What is missing is listed with the reason. A failure never ends the collection.
 ///
 /// Imports: `ClusterModel`, `Timeline`, `UnitFiles`, `Client`, `Daemon`, `EventLoop`, `TLS`, `YAML`,
-/// `Wire`, `Base`. Never: a write to the store.
+/// `ImageFormat`, `Wire`, `Base`. Never: a write to the store.
 package import Base
 
 package enum Limits {

@@ -1,7 +1,7 @@
 /// Container images as archives, and their blobs as the cluster sends and keeps them.
 ///
 /// - `ImageArchive` reads what `docker save`, `podman save` and skopeo write.
-/// - `TarIndex` finds the files of a tar archive.
+/// - `TarIndex` finds the files of a tar archive, and `TarHeader` reads and writes their headers.
 /// - `BlobEncoder` and `BlobDecoder` convert between a blob and its zstd stream.
 ///
 /// Invariants:
