@@ -158,6 +158,47 @@ def test_damaged_and_lost_copies_are_replaced():
     until("all are back", lambda: sum(row["there"] for row in query("machine", "list") or []) == len(MACHINES))
 
 
+def deploy_site(project, page, code=0, **keys):
+    """Deploys a service that mounts a large folder with this page, and exits if the page is 'broken'."""
+    folder = FOLDER / project
+    (folder / "site").mkdir(parents=True, exist_ok=True)
+    (folder / "site" / "large").write_text("x" * 200_000)
+    (folder / "site" / "page").write_text(page)
+    script = "grep broken /site/page && exit 1; trap exit TERM; sleep 999 & wait"
+    keys |= {"image": "shop:1", "command": ["sh", "-c", script], "restart": "always", "volumes": ["./site:/site:ro"]}
+    (folder / "compose.yaml").write_text(json.dumps({"services": {"web": keys}}))
+    return martlet("compose", "-f", folder / "compose.yaml", "up", code=code)
+
+
+def pages(project, machines=MACHINES):
+    """By machine, the pages that the project's containers see."""
+    script = f"podman ps -qf name={project}_web | xargs -rI@ podman exec @ cat /site/page || true"
+    return {name: text for name in machines if (text := sh(name, script))}
+
+
+@slow
+@needs(test_a_pushed_image_runs_on_members_and_workers_with_its_digest)
+def test_a_large_folder_follows_its_replicas_through_edits_a_rollback_and_a_crash():
+    for page in ("1", "2"):
+        deploy_site("site", page, scale=2)
+        assert list(pages("site").values()) == [page] * 2
+    assert "back at its previous version" in deploy_site("site", "broken", code=1, scale=2).stderr
+    lost = max(pages("site"))
+    node(lost, "podman", "image", "prune", "--all", "--force", check=False)
+    assert list(pages("site").values()) == ["2"] * 2
+    rig("crash", lost)
+    until("both run elsewhere", lambda: "".join(pages("site", set(MACHINES) - {lost}).values()) == "22")
+    rig("start", lost)
+    until("all are back", lambda: sum(row["there"] for row in query("machine", "list") or []) == len(MACHINES))
+    martlet("compose", "-p", "site", "down")
+
+    def is_collected():
+        sh(lost, "/usr/lib/martlet/bin/martlet-container gc --force")
+        return "martlet-files" not in sh(lost, "podman volume ls; podman images")
+
+    until("what the crash has left is collected", is_collected)
+
+
 @slow
 def test_a_holder_that_hangs_is_skipped():
     digest = push(archive("slow:1", "slow")[0])["digest"]
@@ -211,11 +252,13 @@ def test_a_full_disk_fails_the_push_and_leaves_nothing_behind():
 @needs(test_a_push_sends_only_the_changed_layer_and_a_unit_keeps_its_digest)
 @destructive
 def test_a_unit_starts_after_a_reboot_without_the_store():
+    deploy_site("global", "1", deploy={"mode": "global"})
     for name in MACHINES[:3]:
         rig("poweroff", name)
     reboot("n4")
     running = ("podman", "exec", "newer", "cat", "/app/version")
     until("it runs", lambda: node("n4", *running, check=False).stdout == "second")
+    until("the one with a large folder runs", lambda: pages("global", ["n4"]) == {"n4": "1"})
 
 
 def cleanup():
