@@ -32,6 +32,12 @@ import Wire
         #expect(plan.entries.map(\.action) == ["update"] && (plan.unkeptWrites != nil) == isNew)
     }
 
+    @Test(arguments: ["", "Mount=type=image,source=localhost/martlet-files/a,destination=/a"])
+    mutating func besideAnEarlierReleaseOnlyAProjectWithImagesGetsThem(mount: String) throws {
+        try cluster.deploy(web(mount))
+        #expect(cluster.view.mountsImages(inProject: "shop") == !mount.isEmpty)
+    }
+
     @Test(arguments: [0, 1])
     mutating func aMountCountsAsDataOnceItIsWritten(written: Int) throws {
         try cluster.deploy(web(files + section))

@@ -108,7 +108,7 @@ struct DeploymentDraft {
         var inputs = ComposeConversion.Inputs(
             images: images, secrets: secrets.names, volumes: view.volumes(ofProject: project.name),
             latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
-        inputs.mountsImages = mountsImages ?? (view.forgetfulMachine == nil)
+        inputs.mountsImages = mountsImages ?? view.mountsImages(inProject: project.name)
         inputs.fileImages = fileImages ?? [:]
         mountsImages = inputs.mountsImages
         return inputs

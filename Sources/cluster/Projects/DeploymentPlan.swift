@@ -325,7 +325,18 @@ extension DeploymentPlan.Entry {
 
 extension ClusterView {
     /// A machine that neither keeps the writes to a relative mount nor mounts a `FileImage`.
-    package var forgetfulMachine: String? { machines.filter { !$0.value.keepsMounts }.keys.min() }
+    fileprivate var forgetfulMachine: String? {
+        machines.filter { !$0.value.keepsMounts }.keys.min()
+    }
+
+    /// A project that has such a mount keeps it when a machine falls back to an earlier release,
+    /// because a path that became a volume then would stay one.
+    package func mountsImages(inProject project: String) -> Bool {
+        forgetfulMachine == nil
+            || (projects[project]?.services ?? []).contains {
+                !FileImage.all(in: UnitFile(desiredStates[$0.unit]?.text ?? "")).isEmpty
+            }
+    }
 
     /// Replaces the project's record if it has not changed since it was read. Nil deletes it.
     func write(_ record: ProjectRecord?, _ keys: ProjectKeys) -> GuardedWrite {

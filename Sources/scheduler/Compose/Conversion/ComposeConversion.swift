@@ -13,7 +13,7 @@ package struct ComposeConversion: Equatable, Sendable {
         package var volumes: Set<UnitVolume>
         /// The latent volumes of the project's present units.
         package var latentVolumes: Set<UnitVolume>
-        /// Every machine can mount a `FileImage`.
+        /// A large path that is only read may become a `FileImage`.
         package var mountsImages = true
         /// The reference of each `LocalImage` that was pushed, by its path.
         package var fileImages: [String: String] = [:]
