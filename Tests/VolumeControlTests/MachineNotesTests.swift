@@ -55,6 +55,24 @@ struct MachineNotesTests {
         }
     }
 
+    @Test func aCopyOutlivesTheStandbyThatReplacedItWhileItsMachineWasAway() throws {
+        let backup = bench.view.volumeTransfers
+        empty()
+        let away = bench.view.machines["m2"]
+        bench.restore(backup)
+        var standby = backup.copies[0]
+        (standby.role, standby.cluster) = (.discarded, bench.cluster)
+        bench.put(standby)
+        bench.apply(.machine("m2", nil))
+        report("m1")
+        bench.run()
+        try #require(bench.copies == ["discarded m2"])
+        bench.apply(.machine("m2", away))
+        report("m2")
+        bench.run()
+        #expect(diverged == [standby.id])
+    }
+
     @Test func lostWritesAreReportedAgainUntilTheyArePruned() throws {
         let backup = bench.view.volumeTransfers
         bench.submit(try bench.request.promote(from: "m2").0)

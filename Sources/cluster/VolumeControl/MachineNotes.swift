@@ -37,9 +37,10 @@ struct MachineNotes {
         return true
     }
 
+    /// The restored store may have taken it for a standby copy, and even have discarded it as one.
     private func isForgotten(_ copy: VolumeCopy) -> Bool {
         let known = draft.transfers.copies.first { $0.id == copy.id && $0.machine == copy.machine }
-        return known?.cluster != cluster || known?.role == .standby
+        return known?.cluster != cluster || known?.role != .diverged
     }
 
     /// The new notes of those machines whose own are outdated. An earlier release keeps none.
