@@ -339,7 +339,7 @@ def test_a_written_mount_is_moved_restored_and_promoted():
         return sorted({row["name"] for row in query("volume", "list") if row["name"].startswith("wiki.")})
 
     def expect(text):
-        sh(home(pages), f"podman volume rm --force {pages}")
+        assert pages not in sh(home(pages), "podman volume ls --quiet").split()
         assert inside("cat /pages/first /users").split() == text.split() * 2
 
     (FOLDER / "pages").mkdir()
@@ -348,8 +348,12 @@ def test_a_written_mount_is_moved_restored_and_promoted():
     martlet("unit", "start", save("wiki.container", WIKI))
     inside("echo saved | tee -a /pages/first /users")
     until("both are volumes", lambda: len(current()) == 2)
-    pages = current()[0]
+    pages, users = current()
+    source = home(pages)
+    sh(source, f"podman volume create {pages}-other")
     martlet("volume", "move", pages, next_standby(pages)["machine"])
+    until("the source has given it up", lambda: pages not in sh(source, f"ls {VOLUMES}").split())
+    sh(source, f"podman volume rm {pages}-other")
     expect("seed saved")
     sh("n1", "mkdir -p /var/backups-of-tests")
     martlet("backup", "target", "set", "/var/backups-of-tests")
@@ -360,7 +364,7 @@ def test_a_written_mount_is_moved_restored_and_promoted():
     martlet("volume", "promote", pages, "--from", home(pages), "--yes")
     expect("seed saved later")
     martlet("unit", "destroy", "wiki", "--yes")
-    for name in current():
+    for name in (pages, users):
         martlet("volume", "remove", name, "--yes")
 
 

@@ -37,8 +37,11 @@ package final class VolumeTargets {
         }) {
             return "'\(old)' runs an earlier release, or its scheduler has --user"
         }
-        if !machine.keepsMounts, group.specs.values.contains(where: { !$0.latentVolumes.isEmpty }) {
-            return "'\(name)' runs an earlier release, which ignores the volume of a relative mount"
+        if group.specs.values.contains(where: { !$0.latentVolumes.isEmpty }),
+            let old = [name, group.machine].first(where: { view.machines[$0]?.keepsMounts == false }
+            )
+        {
+            return "'\(old)' runs an earlier release, which ignores the volume of a relative mount"
         }
         if view.holdsRebootLock(name)
             || view.rebootLocks[name]?.wave ?? 0 != 0 && view.rebootLocks[name]?.keepsUnits == false

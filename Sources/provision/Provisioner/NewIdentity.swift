@@ -59,7 +59,12 @@ extension Provisioner {
         }
         let volumes = try tree.names(in: target + "/volumes")
         if !volumes.isEmpty {
-            try Subprocess(["podman", "volume", "rm", "--force", "--"] + volumes, on: loop).check(
+            // podman has no record of a written relative mount, and would take its name for a prefix.
+            let script = """
+                for name; do podman volume exists "$name"; case $? in \
+                0) podman volume rm --force "$name" ;; 1) ;; *) false ;; esac || exit; done
+                """
+            try Subprocess(["sh", "-c", script, "sh"] + volumes, on: loop).check(
                 "remove the original's volumes from podman")
         }
         for name in try stateDirectories() {

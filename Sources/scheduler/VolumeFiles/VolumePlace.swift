@@ -137,7 +137,10 @@ package struct VolumePlace {
         unsafe _ = rmdir(data)
         guard try Paths.exists(entry), FileStamp(of: data) == nil else { return }
         guard !name.isStateDirectory else { return try SmallFile.remove(entry) }
-        _ = try podman("volume", "rm", "--force", name.name)
+        // podman takes a name that it does not know for the beginning of another.
+        if try podman("volume", "ls", "--quiet").split(separator: "\n").contains(name.name[...]) {
+            _ = try podman("volume", "rm", "--force", name.name)
+        }
         unsafe _ = rmdir(entry)
     }
 }
