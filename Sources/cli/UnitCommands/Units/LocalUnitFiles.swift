@@ -97,8 +97,11 @@ extension LocalUnitFile {
 
     /// Makes the files that the unit names part of its text. Relative ones are in `folder`.
     mutating func attachFiles(in folder: String) throws(CommandError) {
+        // An instance has the same volumes whether or not its template is stored.
+        let isTemplate = path.hasSuffix("@" + Quadlet.suffix) || path.hasSuffix("@.service")
+        let owner = isTemplate ? name.template ?? name : name
         do {
-            text = try AttachedFiles.attach(to: text, of: name, in: folder)
+            text = try AttachedFiles.attach(to: text, of: owner, in: folder)
         } catch {
             throw invalid([error])
         }
