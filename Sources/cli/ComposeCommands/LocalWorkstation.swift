@@ -20,12 +20,13 @@ extension Workstation {
         self.init(
             directory: directory, environment: environment, kind: Workstation.kind(of:),
             read: { Workstation.read($0, limit: $1, input: input) }, names: Workstation.names(in:),
-            privateOwner: Workstation.privateOwner(of:))
+            permissions: Workstation.permissions(of:))
     }
 
-    private static func privateOwner(of path: String) -> UInt32? {
+    private static func permissions(of path: String) -> Permissions? {
         var facts = stat()
-        return unsafe stat(path, &facts) == 0 && facts.st_mode & 0o077 == 0 ? facts.st_uid : nil
+        guard unsafe stat(path, &facts) == 0 else { return nil }
+        return Permissions(mode: facts.st_mode, owner: facts.st_uid)
     }
 
     private static func kind(of path: String) -> FileKind {

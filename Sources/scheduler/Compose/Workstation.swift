@@ -9,6 +9,19 @@ package struct Workstation {
         case unreadable(reason: String)
     }
 
+    package struct Permissions {
+        let owner: UInt32
+        /// Only its owner may read it.
+        let isPrivate: Bool
+        let isWorldWritable: Bool
+
+        package init(mode: UInt32, owner: UInt32) {
+            self.owner = owner
+            isPrivate = mode & 0o077 == 0
+            isWorldWritable = mode & 0o002 != 0
+        }
+    }
+
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
 
@@ -25,21 +38,20 @@ package struct Workstation {
     /// Fails for a file that is longer than `limit`.
     let read: (String, _ limit: Int) -> Result<[UInt8], Failure>
     let names: (_ folder: String) -> Result<[String], Failure>
-    /// The owner of a file that nobody else may read; nil for any other.
-    let privateOwner: (String) -> UInt32?
+    let permissions: (String) -> Permissions?
 
     package init(
         directory: String, environment: [String: String], kind: @escaping (String) -> FileKind,
         read: @escaping (String, _ limit: Int) -> Result<[UInt8], Failure>,
         names: @escaping (_ folder: String) -> Result<[String], Failure>,
-        privateOwner: @escaping (String) -> UInt32? = { _ in nil }
+        permissions: @escaping (String) -> Permissions? = { _ in nil }
     ) {
         self.directory = directory
         self.environment = environment
         self.kind = kind
         self.read = read
         self.names = names
-        self.privateOwner = privateOwner
+        self.permissions = permissions
     }
 
     func isFile(_ path: String) -> Bool { if case .file = kind(path) { true } else { false } }

@@ -114,7 +114,7 @@ struct BindMounts {
         if exists, !inputs.latentVolumes.contains(volume) { return .volume(volume) }
         let tree: FileTree
         do {
-            tree = try FileTree(path, workstation, keepsPrivate: isKept, at: place)
+            tree = try FileTree(path, workstation, keepsModes: isKept, at: place)
         } catch  where isKept {
             return .volume(volume)
         }
