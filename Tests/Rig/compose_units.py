@@ -126,7 +126,9 @@ def test_relative_mounts_keep_writes_and_get_edits():
     files = {"site/config": "1\n", "users": "1\n", "data/notes": "1\n", "data/large": "x" * 200_000, "conf": "1\n"}
     mounts = [f"./{name}:/{name}" for name in ("site", "users", "data", "conf")]
     folder = create("seeded", {"app": {"command": WAIT, "user": "1000", "volumes": mounts}}, files)
+    (folder / "site" / "config").chmod(0o666)
     compose(folder, "up")
+    assert inside("seeded:app", "stat", "-c", "%a", "/site/config", "/conf") == "666\n644\n"
     inside("seeded:app", "sh", "-c", "echo written | tee -a /site/new /users /data/notes")
     until("what was written is in volumes", lambda: set(volumes("seeded")) == {"site", "users", "data"})
     home = volumes("seeded")["site"]

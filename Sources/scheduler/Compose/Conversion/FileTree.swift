@@ -7,13 +7,17 @@ struct FileTree {
     /// Sockets, devices and broken links.
     private(set) var skipped: [String] = []
     private(set) var size = 0
-    /// A private file keeps its mode and owner. Programs that write keys insist on that.
-    private let keepsPrivate: Bool
+    /// A private file keeps its mode and owner. Programs that write keys insist on that. What
+    /// everyone may write stays so, for programs that start as root and then change their user.
+    private let keepsModes: Bool
+    /// The container's user does not take over a path that everyone may write.
+    private let keepsOwners: Bool
     private let workstation: Workstation
     private let place: Place
 
-    init(_ path: String, _ workstation: Workstation, keepsPrivate: Bool, at place: Place) throws {
-        self.keepsPrivate = keepsPrivate
+    init(_ path: String, _ workstation: Workstation, keepsModes: Bool, at place: Place) throws {
+        self.keepsModes = keepsModes
+        keepsOwners = workstation.permissions(path)?.isWorldWritable == true
         (self.workstation, self.place) = (workstation, place)
         try add(path, as: [])
     }
@@ -33,14 +37,14 @@ struct FileTree {
                 return
             }
             let content = try workstation.bytes(of: path, limit: FileMount.limit, at: place)
-            let owner = keepsPrivate ? workstation.privateOwner(path) : nil
-            let mode: UInt16 = (isExecutable ? 0o755 : 0o644) & (owner == nil ? 0o777 : 0o700)
-            append(AttachedFile(path: name, content: content, mode: mode, owner: owner))
+            append(
+                AttachedFile(path: name, content: content, mode: isExecutable ? 0o755 : 0o644),
+                from: path)
         case .folder:
             guard parts.count < Limits.depth else {
                 throw unreadable("it is more than \(Limits.depth) folders deep")
             }
-            append(AttachedFile(path: name, content: nil, mode: 0o755))
+            append(AttachedFile(path: name, content: nil, mode: 0o755), from: path)
             let names = try workstation.names(path).mapError { unreadable($0.description) }.get()
             for child in names.sorted()
             where !isTooLarge && ![".git", RelativeMount.sentName].contains(child) {
@@ -49,7 +53,14 @@ struct FileTree {
         }
     }
 
-    private mutating func append(_ file: AttachedFile) {
+    private mutating func append(_ file: AttachedFile, from path: String) {
+        var file = file
+        if keepsModes, let local = workstation.permissions(path) {
+            let isPrivate = local.isPrivate && file.content != nil
+            if isPrivate { file.mode &= 0o700 }
+            if local.isWorldWritable { file.mode |= 0o022 }
+            if isPrivate || keepsOwners { file.owner = local.owner }
+        }
         files.append(file)
         size += FileMount.size(of: file)
         isTooLarge = size > FileMount.limit
