@@ -1,6 +1,7 @@
 internal import Daemon
 internal import Glibc
 internal import UnitFiles
+internal import Volumes
 internal import Wire
 
 /// All of a machine's `MountCopy`s, and the one process that watches them while there are any.
