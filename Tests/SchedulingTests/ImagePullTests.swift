@@ -49,10 +49,14 @@ import Wire
 
     @Test(arguments: [false, true])
     mutating func aNewSubnetRestartsOnlyContainers(whilePulling: Bool) {
+        harness.assign("once.service", "[Service]\nType=oneshot\nExecStart=podman run import")
+        harness.run("once.service", through: ["activating", "inactive"])
         harness.assign("plain.service")
         harness.run("plain.service")
         assign("web@" + Self.digests[0])
-        let change = Agent.Event.subnetChanged(units: [Self.unit, "plain.service", "gone.service"])
+        let change = Agent.Event.subnetChanged(units: [
+            Self.unit, "plain.service", "once.service", "gone.service",
+        ])
         if whilePulling { harness.send(change) }
         pulled(nil)
         harness.run(Self.unit)
@@ -62,7 +66,8 @@ import Wire
         harness.wait(10)
         #expect(
             harness.takeJobs() == [
-                "start plain.service", "start \(Self.unit)", "restart \(Self.unit)",
+                "start once.service", "start plain.service", "start \(Self.unit)",
+                "restart \(Self.unit)",
             ])
     }
 

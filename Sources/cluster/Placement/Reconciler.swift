@@ -180,9 +180,13 @@ package struct Reconciler: Equatable, Sendable {
     /// Unit files were changed outside of `plan`; systemd reloads before anything else happens.
     package mutating func requireReload() { mustReload = true }
 
-    /// The unit's files are written again, and it restarts as it does with a new unit file.
+    /// The unit's files are written again, and it restarts as it does with a new unit file. A command
+    /// that has run, or must run only once, is left alone.
     package mutating func reinstall(_ name: String) {
-        guard entries[name]?.installed != nil else { return }
+        guard let entry = entries[name], entry.installed != nil else { return }
+        let hasEnded = !entry.awaitsJob && (entry.state == .none || entry.state.hasExited)
+        let runsOnce = hasEnded || !entry.runtimeOptions.retriesForEver
+        if runsOnce, entry.desired?.target == .running, entry.desired?.isStarted == true { return }
         change(name) { ($0.installed, $0.oldProcess, $0.due) = (0, nil, .zero) }
     }
 

@@ -180,7 +180,7 @@ package struct Agent: Core {
     /// The former subnet may be another machine's now, which its containers would make unreachable.
     private mutating func moveToNewSubnet(_ units: [String]) {
         for unit in units where reconciler.runtimeOptions(of: unit)?.runsContainers == true {
-            effects.log(.notice, "moving '\(unit)' to this machine's new subnet")
+            effects.log(.notice, "this machine's subnet has changed since '\(unit)' was installed")
             reconciler.reinstall(unit)
             planSoon()
         }
