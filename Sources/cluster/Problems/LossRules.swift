@@ -37,7 +37,7 @@ extension ClusterView {
         guard loss.kind == .beganAgain else {
             let cause =
                 "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
-                + (copy.map { "those writes are \(place(of: $0, data))" }
+                + (copy.map { "those writes are \(place(of: $0, data)) until pruning deletes them" }
                     ?? whereabouts(of: loss))
             return warning(id, .writesLost, data.name, cause, run: deleting(data, by: prune))
         }

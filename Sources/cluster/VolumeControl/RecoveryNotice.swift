@@ -7,7 +7,8 @@ internal import Wire
 package struct RecoveryNotice {
     package private(set) var lines = [
         "Volumes are not taken back: each unit stays with the newest copy on any disk. It does not "
-            + "start while a machine that may have a newer one is missing."
+            + "start while a machine that may have a newer one is missing. A volume that no disk has "
+            + "returns from its own backup, which may be older than the store's."
     ]
 
     /// `view` is that of the store which is replaced; nil if it cannot be read.
