@@ -81,4 +81,18 @@ import Testing
         #expect(history.lastIntact == (isInDoubt ? name(hour: 2) : nil))
         #expect(VolumeHistory(Array(backups[2...]), known: known).lastIntact == nil)
     }
+
+    @Test func goingBackDoesNotMakeTheBackupOfAnEmptiedVolumeGood() {
+        let time = (name(hour: 1).time + 60) * 1_000_000_000
+        let (open, ended) = (
+            FreshStart(lastIntact: time, isAccepted: false),
+            FreshStart(lastIntact: time, isAccepted: true)
+        )
+        var backups: [VolumeHistory.Entry] = [(name(hour: 2), open), (name(hour: 1), nil)]
+        var history = VolumeHistory(backups, known: [ended], replaced: name(hour: 3).time)
+        #expect(history.isNewestUndone && history.lastIntact == name(hour: 1))
+        backups.insert((name(hour: 4), ended), at: 0)
+        history = VolumeHistory(backups, known: [ended], replaced: name(hour: 3).time)
+        #expect(!history.isNewestUndone && history.lastIntact == nil)
+    }
 }

@@ -18,10 +18,18 @@ package struct VolumeHistory {
 
     private let backups: [Entry]
     private let known: [FreshStart]
+    private let replaced: UInt64
 
-    /// `backups` are newest first, and `known` are the fresh starts in the store.
-    package init(_ backups: [Entry], known: [FreshStart]) {
-        (self.backups, self.known) = (backups, known)
+    /// `backups` are newest first, and `known` are the fresh starts in the store. Another copy last
+    /// took the volume's place at `replaced`, in seconds since 1970.
+    package init(_ backups: [Entry], known: [FreshStart], replaced: UInt64 = 0) {
+        (self.backups, self.known, self.replaced) = (backups, known, replaced)
+    }
+
+    /// Whether the newest backup is of an emptied volume that has been replaced since. Going back to
+    /// the earlier data ends the loss too, but does not make that backup a good one.
+    package var isNewestUndone: Bool {
+        backups.first.map { $0.after?.isAccepted == false && $0.name.time <= replaced } ?? false
     }
 
     private func lastBackup(before start: FreshStart) -> BackupName? {
@@ -39,7 +47,7 @@ package struct VolumeHistory {
     /// The backup with data that the newest one lacks, unless an operator has accepted that loss.
     package var lastIntact: BackupName? {
         let recorded = backups.prefix(1).compactMap(\.after).filter { start in
-            !known.contains { $0.lastIntact == start.lastIntact }
+            isNewestUndone || !known.contains { $0.lastIntact == start.lastIntact }
         }
         return (known + recorded).filter { !$0.isAccepted }.compactMap(lastBackup)
             .filter { $0 != backups.first?.name }.min()

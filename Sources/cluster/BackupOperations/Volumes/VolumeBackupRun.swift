@@ -103,12 +103,14 @@ package struct VolumeBackupRun {
         let (place, schedule) = try open()
         let kept = try place.vault.backups(of: known.data)
         let interval = UInt64((known.backup ?? BackupPolicy()).interval.wholeSeconds)
+        var good = kept
         if let newest = schedule.own(kept).first {
             (status.time, status.intervalSeconds) = (newest.time, interval)
+            if try isUndone(newest, of: known, in: place.vault) { good = [] }
         }
-        if !schedule.isDue(kept, every: interval, failed: nil) { status.failure = "" }
+        if !schedule.isDue(good, every: interval, failed: nil) { status.failure = "" }
         let failed = status.failure.isEmpty ? nil : status.attempted
-        guard isForced || schedule.isDue(kept, every: interval, failed: failed) else { return }
+        guard isForced || schedule.isDue(good, every: interval, failed: failed) else { return }
         // The backups before this one may have taken hours.
         let view = try session.volumeView()
         guard let group = view.volumeGroups.first(where: { $0.data == known.data }) else { return }
@@ -126,6 +128,14 @@ package struct VolumeBackupRun {
             throw error
         }
         (status.time, status.intervalSeconds, status.failure) = (name.time, interval, "")
+    }
+
+    private func isUndone(_ backup: BackupName, of group: VolumeGroup, in vault: DataVault) throws
+        -> Bool
+    {
+        guard backup.time <= group.replaced, vault.canOpen(backup) else { return false }
+        let start = try vault.intactIndex(backup)?.freshStart
+        return VolumeHistory([(backup, start)], known: [], replaced: group.replaced).isNewestUndone
     }
 
     private func take(

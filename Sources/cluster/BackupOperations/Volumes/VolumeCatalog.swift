@@ -63,7 +63,8 @@ package final class VolumeCatalog {
     package func history(of request: VolumeRequest, in view: ClusterView) throws -> VolumeHistory {
         VolumeHistory(
             try backups(for: request).map { ($0, try readableIndex($0)?.freshStart) },
-            known: LossHistory(of: request.group.data, view.volumeTransfers).freshStarts)
+            known: LossHistory(of: request.group.data, view.volumeTransfers).freshStarts,
+            replaced: request.group.replaced)
     }
 
     /// The tar archive of one of the outermost volumes; it is empty if the volume did not exist.
@@ -96,6 +97,11 @@ package final class VolumeCatalog {
     package func restoreLostImages(_ view: ClusterView) throws -> (restored: Int, missing: Int) {
         try ImageBackups(vault, view, session).restoreLost()
     }
+}
+
+extension VolumeGroup {
+    /// When another copy last took the place of one of the volumes, in seconds since 1970; 0 if never.
+    var replaced: UInt64 { (records.filter { $0.copy != 0 }.map(\.generation).max() ?? 0) / 1_000 }
 }
 
 extension LossHistory {
