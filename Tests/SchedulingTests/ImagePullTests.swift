@@ -116,7 +116,9 @@ import Wire
             assign(
                 "\(own)\nMount=type=image,source=\(files),destination=/a"
                     + (pullsOwn ? "" : "\nPull=never"))
-            #expect(harness.pulls[Self.unit] == files && harness.takeJobs() == [])
+            #expect(harness.pulls[Self.unit] == files)
+            // A withdrawn start stops the fence timer, in case the unit has one.
+            #expect(harness.takeJobs().filter { !$0.hasPrefix("stop martlet-fence@") } == [])
         }
         pulled(Self.digests[1])
         if pullsOwn { pulled(nil) }
