@@ -88,4 +88,16 @@ struct VolumeGateTests {
         let file: [UInt8] = [10, 35] + stamp + Array("db.service".utf8) + [80, 1, 88, 1]
         #expect(VolumeLedger(stamps: harness.ledger.stamps).encoded == file)
     }
+
+    @Test func aRebootIsAnnouncedOnceACopyHasArrived() {
+        var target = AgentHarness()
+        #expect(!target.agent.hasFollowers)
+        var task = VolumeTask()
+        task.action = .install
+        task.data = VolumeSet(
+            volumes: [VolumeName(name: "db", isStateDirectory: true)], units: ["db.service"])
+        target.send(.ledger(.cluster(1)))
+        target.send(.ledger(.task(task, isDone: true)))
+        #expect(target.agent.hasFollowers)
+    }
 }

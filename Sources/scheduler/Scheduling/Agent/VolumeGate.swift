@@ -38,9 +38,13 @@ extension Agent {
         findVolumes()
     }
 
-    /// Whether a copy on another machine could take over from one of this machine's volumes.
+    /// Whether a copy on another machine could take over from one of this machine's volumes. The
+    /// followers of one that has just arrived are not known here yet.
     package var hasFollowers: Bool {
-        isAdmitted && volumeGate.ledger.stamps.contains { $0.mustExist && !$0.followers.isEmpty }
+        isAdmitted
+            && volumeGate.ledger.stamps.contains {
+                $0.tenure == .arrived || $0.mustExist && !$0.followers.isEmpty
+            }
     }
 
     func hasStamps(_ unit: String) -> Bool {
