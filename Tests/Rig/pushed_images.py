@@ -179,10 +179,15 @@ def pages(project, machines=MACHINES):
 @slow
 @needs(test_a_pushed_image_runs_on_members_and_workers_with_its_digest)
 def test_a_large_folder_follows_its_replicas_through_edits_a_rollback_and_a_crash():
+    def await_two():
+        until("the update's extra replica has stopped", lambda: len(pages("site")) == 2)
+
     for page in ("1", "2"):
         deploy_site("site", page, scale=2)
-        assert list(pages("site").values()) == [page] * 2
+        assert set(pages("site").values()) == {page}
+        await_two()
     assert "back at its previous version" in deploy_site("site", "broken", code=1, scale=2).stderr
+    await_two()
     lost = max(pages("site"))
     node(lost, "podman", "image", "prune", "--all", "--force", check=False)
     assert list(pages("site").values()) == ["2"] * 2
