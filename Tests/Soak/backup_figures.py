@@ -2,7 +2,6 @@
 
 import argparse
 import contextlib
-import functools
 import os
 import re
 import subprocess
@@ -13,7 +12,7 @@ from backup_bucket import BUCKET
 from compose_site import PROJECT, SHOP, compose
 from container_images import save
 from image_nodes import rig
-from nodes import RIG, rig_folder
+from nodes import RIG
 from releases import FOLDER, martlet, sh
 from volume_copies import VOLUMES, home
 from volume_figures import sql
@@ -31,19 +30,11 @@ GROUPS = {
 }
 
 
-@functools.cache
-def rig_cgroup():
-    """Its name, as compose/parts/rig/layout.sh makes it."""
-    return "martlet-rig-" + subprocess.check_output(["cksum"], input=str(rig_folder()), text=True).split()[0]
-
-
 def memory():
     """The MiB of each group's running processes, each at its own peak."""
     sums = dict.fromkeys(GROUPS, 0)
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError, IndexError):
-            if rig_cgroup() not in (process / "cgroup").read_text():
-                continue
             line = (process / "cmdline").read_text(errors="replace").replace("\0", " ")
             for group in (group for group, pattern in GROUPS.items() if pattern.match(line)):
                 sums[group] += int(re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text())[0]) / 1024
