@@ -116,6 +116,8 @@ def test_a_recovery_does_not_choose_the_backup_of_an_emptied_volume():
     assert advice in martlet("cluster", "recover", FOLDER / "cluster", "--backup", "latest", "--yes", code=1).stderr
     martlet(*advice.split()[1:], "--yes")
     assert sh("n1", f"cat {DATA}/note") == "intact"
+    until("a new backup has been taken", lambda: run_schedule() or backups()[0]["time"] > emptied["time"])
+    assert backups()[0]["bytes"] == intact["bytes"]
 
 
 def test_the_repository_in_a_bucket_goes_on_after_a_rotation():
