@@ -89,7 +89,7 @@ struct VolumeGateTests {
         #expect(VolumeLedger(stamps: harness.ledger.stamps).encoded == file)
     }
 
-    @Test func aRebootIsAnnouncedOnceACopyHasArrived() {
+    @Test func anArrivingCopyAnnouncesARebootAndKeepsItsStoresID() {
         var target = AgentHarness()
         #expect(!target.agent.hasFollowers)
         var task = VolumeTask()
@@ -97,7 +97,10 @@ struct VolumeGateTests {
         task.data = VolumeSet(
             volumes: [VolumeName(name: "db", isStateDirectory: true)], units: ["db.service"])
         target.send(.ledger(.cluster(1)))
-        target.send(.ledger(.task(task, isDone: true)))
+        target.send(.ledger(.task(task, isDone: false)))
         #expect(target.agent.hasFollowers)
+        target.send(.ledger(.cluster(2)))
+        target.send(.ledger(.task(task, isDone: true)))
+        #expect(target.ledger.stamps.map(\.cluster) == [1])
     }
 }

@@ -38,7 +38,11 @@ extension VolumeLedger {
     /// Takes a task before its job begins, and again when that has succeeded.
     package mutating func record(_ task: VolumeTask, isDone: Bool) {
         for name in task.data?.volumes ?? [] {
-            change(name.volume) { [cluster] in $0.record(task, isDone: isDone, in: cluster) }
+            change(name.volume) { [cluster] in
+                // A store that was restored while the task ran has not ordered it.
+                $0.record(
+                    task, isDone: isDone, in: isDone && $0.cluster != 0 ? $0.cluster : cluster)
+            }
         }
     }
 
