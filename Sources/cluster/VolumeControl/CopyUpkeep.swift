@@ -52,6 +52,12 @@ struct CopyUpkeep {
             return draft.change(copy) { $0.failure = String(report.failure.prefix(Limits.reason)) }
         }
         guard action != .discard else { return draft.delete(copy) }
+        // The report can overtake the machine's ledger, by which the copy would be set aside again.
+        let isBehind = copy.contents.volumes.contains {
+            guard let stamp = draft.stamps[$0.volume]?[copy.machine] else { return false }
+            return stamp.isInPlace && stamp.exists && stamp.cluster != draft.context.cluster
+        }
+        if action == .retire, isBehind { return }
         if action == .retire { release(copy) }
         draft.change(copy) { ($0.place, $0.failure) = (.aside, "") }
     }
