@@ -49,7 +49,14 @@ extension Node {
         rebootsIn = world.store.cluster
         guard announces, world.transfer?.plan.bug != .noRebootNotice else { return }
         let notice = VolumeTaskReports(rebooting: true)
-        world.commit([.put(SystemKeys.volumeReports + name.utf8, notice.encoded)])
+        let put = Operation.put(SystemKeys.volumeReports + name.utf8, notice.encoded)
+        world.commit([put])
+        // A real notice follows the last report on one connection, but here that may still be under way.
+        world.after(.seconds(1)) { [unowned self] in
+            guard !hasPower, rebootsIn == world.store.cluster, world.store.unavailableSince == nil
+            else { return }
+            world.commit([put])
+        }
     }
 
     // MARK: Removal and reset

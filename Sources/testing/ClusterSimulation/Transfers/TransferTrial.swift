@@ -137,7 +137,9 @@ final class TransferTrial {
             world.fail("the phase '\(plan.phase)' is not reached")
         }
         guard let writer = world.database.writers.first, writer.isGateOpen(Self.unit) else {
-            return world.volumeOperator.hasGivenUp ? nil : "the unit does not run"
+            let doubts = world.store.volumeRecords.map { "\($0.machine): \($0.doubt)" }
+            return world.volumeOperator.hasGivenUp
+                ? nil : "the unit does not run; doubts: \(doubts)"
         }
         let view = world.store.view
         if let open = view.volumeTransfers.operations.first(where: { !$0.isOver }) {
