@@ -53,6 +53,15 @@ import Testing
         #expect(run(Transfer.matching(words)).losses == 1)
     }
 
+    /// A task's end, its report and the machine's ledger reach the leader at different times.
+    @Test(arguments: [
+        "move,installing,slowReboot,target,5", "move,installing,restore,target,1",
+        "promotion,starting,lateRestore,leader,11", "promotion,done,restore,source,20",
+    ])
+    func aFaultAroundATaskLeavesNothingBehind(_ words: String) {
+        #expect(run(Transfer.matching(words)).handoverFaults == 1)
+    }
+
     @Test func operationsSurviveAllFaultsAtOnce() {
         var total = ClusterSimulation.Counters()
         for seed in UInt64(1)...4 { total += run(Transfer.matching("random"), seed: seed) }

@@ -24,7 +24,7 @@ final class VolumeOperator {
         guard world.now.since(lastChange!) >= Limits.operatorPatience else { return }
         lastChange = world.now
         let view = world.store.view
-        // A doubt becomes a problem after a delay, and a transfer has no tracker to measure that.
+        // A doubt becomes a problem after a delay, and most transfers have no tracker for that.
         let (problems, transitions) = view.assessment(at: world.wall)
         let errors = (problems + transitions.filter { $0.kind == .volumeInDoubt }).filter {
             $0.subject.kind == .volume && $0.severity == .error
