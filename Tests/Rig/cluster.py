@@ -26,6 +26,7 @@ from secure_cluster import (
 )
 
 SPARE = "n5"
+DAEMONS = ("martlet-discovery*", "martlet-scheduler", "martlet-update", "martlet-provision")
 
 WEB = """\
 [Service]
@@ -83,6 +84,11 @@ def await_refusal(name, words):
     assert node(name, "test", "-e", "/etc/martlet/cluster.conf", check=False).returncode != 0
 
 
+def stop_daemons(name):
+    """systemctl waits only for the units that it is given, and a later start would cancel the stops of the others."""
+    node(name, "systemctl", "stop", "martlet.target", "martlet-store*", *DAEMONS)
+
+
 def await_members_log(words):
     until(f"a member logs {words!r}", lambda: any(words in journal(name) for name in MEMBERS))
 
@@ -96,7 +102,7 @@ def test_a_machine_without_configuration_is_a_cluster_of_one():
     for port in (4403, 4404, 4405, 4407):
         until(f"port {port} reports health", lambda: is_healthy(SPARE, port))
     until("it takes units", lambda: SPARE in martlet(SPARE, "machine", "list").stdout)
-    node(SPARE, "systemctl", "stop", "martlet.target", "martlet-store@n5.service")
+    stop_daemons(SPARE)
     node(SPARE, "rm", "-r", "/var/lib/martlet/store/n5")
 
 
@@ -106,7 +112,7 @@ def test_hand_made_members_keep_the_socket():
         node(SPARE, "systemctl", "start", "martlet.target", f"martlet-store@{member}.service")
         assert json.loads(martlet(SPARE, "status", "--wait", "--json").stdout)["leader_name"] == member
         assert (show(SPARE, "martlet-store@n5.service", "ActiveState") == "active") == (member == SPARE)
-        node(SPARE, "systemctl", "stop", "martlet.target", f"martlet-store@{member}.service")
+        stop_daemons(SPARE)
         node(SPARE, "rm", "-r", f"/etc/martlet/store/{member}.conf", f"/var/lib/martlet/store/{member}")
 
 
@@ -212,7 +218,7 @@ def test_a_worker_that_was_cut_off_stops_what_it_no_longer_has():
 
 
 def test_a_blank_first_member_joins_and_does_not_found():
-    node("n1", "systemctl", "stop", "martlet.target", "martlet-store@n1", "martlet-provision")
+    stop_daemons("n1")
     node("n1", "sh", "-c", "cd /etc/martlet && rm -r pki/machine.* cluster.conf store/* /var/lib/martlet/store/n1")
     # If n1 led, the next leader refuses this until it has heard from the other member.
     remove = ("store", "member", "remove", "n1", "--yes", "--timeout", "30s")
@@ -240,7 +246,7 @@ def test_a_member_that_is_not_listed_joins_later():
 
 
 def test_a_name_is_taken_until_it_is_forgotten():
-    node(WORKER, "systemctl", "stop", "martlet.target")
+    stop_daemons(WORKER)
     node(WORKER, "sh", "-c", "rm /etc/martlet/pki/machine.* /etc/martlet/cluster.conf")
     node(WORKER, "systemctl", "start", "martlet.target")
     await_refusal(WORKER, "belongs to another machine")
