@@ -159,6 +159,9 @@ private let machineCases = [
     Case("a duplicate name", "error duplicate-name name/m1") {
         $0.view.nameConflicts["m1"] = NameConflict()
     },
+    Case("a machine that was installed again waits for its earlier registration") {
+        $0.view.nameConflicts["m1"] = NameConflict(address: "10.0.0.1")
+    },
     Case("a duplicate address", "error duplicate-address address/10.0.0.1") {
         $0.view.machines["m2"]?.address = "10.0.0.1"
     },

@@ -138,11 +138,13 @@ extension ClusterView {
 
     private var duplicateNames: [Finding] {
         nameConflicts.map { name, conflict in
-            Finding(
+            let isSuccessor = machines[name]?.address == conflict.address
+            return Finding(
                 problem(
                     "name/\(name)", .duplicateName, .error, on: name,
                     "has a duplicate at \(conflict.address): \(conflict.reason)",
-                    run: "martlet machine list"))
+                    run: "martlet machine list"),
+                after: isSuccessor ? Limits.oldRegistration : .seconds(0))
         }
     }
 
