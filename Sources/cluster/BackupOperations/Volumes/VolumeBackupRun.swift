@@ -20,6 +20,9 @@ package struct VolumeBackupRun {
     /// What has gone wrong without harm to any backup.
     package private(set) var warnings: [String] = []
 
+    private static let overtaken = BackupFailure(
+        "a move, promotion or restore of the data came in between. Try again when it has ended")
+
     /// With `isForced`, backups are taken even if none is due.
     package init(_ session: any BackupSession, key: Result<CAKey, BackupFailure>, isForced: Bool) {
         (self.session, self.key, self.isForced) = (session, key, isForced)
@@ -123,9 +126,10 @@ package struct VolumeBackupRun {
             schedule, revision: (kept.map(\.revision).max() ?? 0) + 1,
             of: BackupName.snapshotPrefix + group.data.backupLabel)
         do { taken.append(try take(name, of: group, view, place)) } catch {
+            guard (try? isOvertaken(group, since: view)) == true else { throw error }
             // It stays due, and the next run finds the volumes in their new place.
-            guard isForced || !isOvertaken(group, since: view) else { return }
-            throw error
+            guard isForced else { return }
+            throw VolumeBackupRun.overtaken
         }
         (status.time, status.intervalSeconds, status.failure) = (name.time, interval, "")
     }
@@ -147,8 +151,8 @@ package struct VolumeBackupRun {
             try session.export(group, receive: add)
         }
         // Volumes are renamed one by one, so some could be missing, or be of another copy.
-        guard group.data.outermostVolumes.count == 1 || !isOvertaken(group, since: view) else {
-            throw BackupFailure("the volumes were moved or replaced meanwhile. Try again")
+        if group.data.outermostVolumes.count > 1, try isOvertaken(group, since: view) {
+            throw VolumeBackupRun.overtaken
         }
         guard index.size > 0 else { throw BackupFailure("it does not exist on '\(group.machine)'") }
         // The backup is worth most if the machine has just been lost.
@@ -160,9 +164,8 @@ package struct VolumeBackupRun {
         return index
     }
 
-    private func isOvertaken(_ group: VolumeGroup, since view: ClusterView) -> Bool {
-        guard let later = try? session.volumeView() else { return false }
-        return VolumeRequest(group, in: view).isOvertaken(in: later)
+    private func isOvertaken(_ group: VolumeGroup, since view: ClusterView) throws -> Bool {
+        VolumeRequest(group, in: view).isOvertaken(in: try session.volumeView())
     }
 
     private func runCommands(of group: VolumeGroup, _ view: ClusterView) throws {
