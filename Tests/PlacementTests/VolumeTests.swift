@@ -323,7 +323,8 @@ extension ControllerHarness {
         try cluster.lose("m1")
         try cluster.change("m1") { $0.id = "second" }
         #expect(cluster.places("db") == [])
-        #expect(cluster.reasons["db.service"]?.contains("another machine ID") == true)
+        let advice = "another machine ID. 'martlet volume restore --lost'"
+        #expect(cluster.reasons["db.service"]?.contains(advice) == true)
         try cluster.abandon(on: "m1")
         #expect(cluster.places("db") == ["m1"] && cluster.bindings.map(\.machineID) == ["second"])
     }

@@ -214,9 +214,9 @@ extension Placement {
                 + "'martlet volume restore', or give the data up with '\(command)'"
         }
         guard !sites.allSatisfy({ $0.isOn(machine) }) else { return place }
-        return "the \(site.volume) was on '\(site.machine)', which now has another machine ID. To "
-            + "start without the data, use '\(command)'; if the machine still has it, add "
-            + "'--use \(site.machine)'"
+        return "the \(site.volume) was on '\(site.machine)', which now has another machine ID. "
+            + "'martlet volume restore --lost' takes its backup. To start without the data, use "
+            + "'\(command)'; if the machine still has it, add '--use \(site.machine)'"
     }
 
     private mutating func oldCopyReason(_ job: Int) -> String? {

@@ -115,7 +115,8 @@ package struct ClusterRecoverVerb: Verb {
                 try ClusterDirectory(dir), isAgreed: yes)
         } catch {
             throw .failed(
-                "the store is recovered, but not all data: \(error.message). To go on, run 'martlet volume restore --lost'"
+                "the store is recovered, but not all applications: \(error.message). See 'martlet health', and "
+                    + "run 'martlet volume restore --lost' for volumes that are still lost"
             )
         }
     }

@@ -118,13 +118,16 @@ struct VolumeRestore {
         for operation in operations
         where plan.restores.contains(where: { $0.data == operation.contents }) {
             do throws(CommandError) {
-                try VolumeClient(session).complete(operation, "restore \(operation.contents.names)")
+                let what = "run the units of \(operation.contents.names) on its backup"
+                try VolumeClient(session).complete(operation, what)
             } catch {
                 failures.append(error.message)
             }
         }
         guard failures.isEmpty else { throw .failed(failures.joined(separator: "; ")) }
-        return plan.restores.map(\.data.name)
+        return plan.restores.flatMap { data, _, _ in
+            data.volumes.map { $0.volume.fullName(in: data.namespace) }
+        }
     }
 
     /// Names the volumes that the units have gained since the backup. `begin` reports an unreadable index.
