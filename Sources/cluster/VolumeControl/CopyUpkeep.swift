@@ -54,8 +54,7 @@ struct CopyUpkeep {
         guard action != .discard else { return draft.delete(copy) }
         // The report can overtake the machine's ledger, by which the copy would be set aside again.
         let isBehind = copy.contents.volumes.contains {
-            guard let stamp = draft.stamps[$0.volume]?[copy.machine] else { return false }
-            return stamp.isInPlace && stamp.exists && stamp.cluster != draft.context.cluster
+            draft.stamps[$0.volume]?[copy.machine].map(draft.isOutdated) ?? false
         }
         if action == .retire, isBehind { return }
         if action == .retire { release(copy) }

@@ -25,7 +25,9 @@ struct ReplacedCopies {
     /// Those that are still in the volumes' place. `marked` are the abandoned records with a doubt.
     func setAside(marked: [VolumeRecord]) {
         let own = marked.filter { group.data.units.contains($0.unit) }
-        let stamped = elections.flatMap { $0.stamps.filter { isOutdated($0.stamp) }.map(\.machine) }
+        let stamped = elections.flatMap {
+            $0.stamps.filter { draft.isOutdated($0.stamp) }.map(\.machine)
+        }
         for machine in Set(own.map(\.machine) + stamped).sorted()
         where machine != group.machine && isIdle(machine) {
             let parts = elections.filter { isReplaced($0, on: machine) }
@@ -40,10 +42,6 @@ struct ReplacedCopies {
         }
     }
 
-    private func isOutdated(_ stamp: VolumeStamp) -> Bool {
-        stamp.isInPlace && stamp.exists && stamp.cluster != draft.context.cluster
-    }
-
     /// A copy that an operator has abandoned stays where it is.
     private func isReplaced(_ election: CopyElection, on machine: String) -> Bool {
         guard election.hasReported(machine), !election.isTaken(machine),
@@ -51,7 +49,7 @@ struct ReplacedCopies {
         else { return false }
         let abandoned = election.records(on: machine, abandoned: true)
         guard abandoned.isEmpty else { return abandoned.contains { !$0.doubt.isEmpty } }
-        return election.stamp(on: machine).map(isOutdated) ?? false
+        return election.stamp(on: machine).map(draft.isOutdated) ?? false
     }
 
     private func isIdle(_ machine: String) -> Bool {
@@ -95,5 +93,12 @@ struct ReplacedCopies {
             draft.transfers.copy(with: loss) == nil
         else { return }
         draft.change(loss) { $0.copy = id }
+    }
+}
+
+extension Draft {
+    /// Whether a unit would find this copy, although it was last stamped before a restore of the store.
+    func isOutdated(_ stamp: VolumeStamp) -> Bool {
+        stamp.isInPlace && stamp.exists && stamp.cluster != context.cluster
     }
 }

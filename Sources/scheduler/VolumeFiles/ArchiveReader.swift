@@ -1,5 +1,6 @@
 internal import Daemon
 internal import Glibc
+internal import ImageFormat
 internal import ReleaseBundle
 
 /// Unpacks an archive for each of a task's volumes, as a copy beside it.
@@ -97,7 +98,7 @@ struct ArchiveReader {
         guard number > 0 else {
             throw VolumeFailure("the archive is damaged: it begins with zeros")
         }
-        return number * TarFormat.block
+        return number * TarHeader.block
     }
 
     /// A ".." after a name counts as leaving, because that name may be a link too.
@@ -129,7 +130,7 @@ struct ArchiveReader {
 
         mutating func add(_ frame: [UInt8]) {
             var bytes = last + frame
-            last = Array(bytes.suffix(TarFormat.block))
+            last = Array(bytes.suffix(TarHeader.block))
             bytes.removeLast(last.count)
             hash.update(bytes)
             if let index = bytes.lastIndex(where: { $0 != 0 }) { content = count + index + 1 }

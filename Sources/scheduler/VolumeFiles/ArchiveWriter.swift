@@ -1,9 +1,9 @@
 internal import Daemon
+internal import ImageFormat
 internal import ReleaseBundle
 
 /// What Martlet's archives are: POSIX tar, and after its end a block with its SHA-256, which tar ignores.
 enum TarFormat {
-    static let block = 512
     static let options = [
         "--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*", "--file=-",
     ]
@@ -11,7 +11,7 @@ enum TarFormat {
 
     static func trailer(_ hash: SHA256) -> [UInt8] {
         let text = trailerStart + hash.finish().utf8 + [0x0A]
-        return text + [UInt8](repeating: 0, count: block - text.count)
+        return text + [UInt8](repeating: 0, count: TarHeader.block - text.count)
     }
 }
 
