@@ -5,6 +5,7 @@ internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
+internal import UnitFiles
 internal import VolumeControl
 internal import Volumes
 internal import Wire
