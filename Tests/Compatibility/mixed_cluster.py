@@ -130,7 +130,7 @@ def exercise(label):
         martlet(client, "unit", "destroy", "--yes", f"{unit}.service")
         until(f"{unit} has stopped", lambda: not is_active(machine, unit))
     martlet("n2", "store", "digest", *REMOTE)
-    assert running() == invocations, "a unit was restarted or moved"
+    assert (now := running()) == invocations, f"a unit was restarted or moved: {now.items() ^ invocations.items()}"
 
 
 def has_plain_secret(name):
