@@ -45,7 +45,7 @@ final class SimulatedMachine: SimulatedUpdater {
             MachineLabel(name: "disk", value: number % 2 == 0 ? "ssd" : "hdd"),
             MachineLabel(name: "zone", value: number <= world.names.count * 2 / 3 ? "a" : "b"),
         ]
-        record.runsRollouts = true
+        (record.runsRollouts, record.keepsMounts) = (true, true)
         world.cluster.machines[name] = isOnline ? record : nil
         world.cluster.apply(
             SystemKeys.provisioning + Array(name.utf8), Array(#"{"generation":1}"#.utf8))
