@@ -6,12 +6,15 @@ With --domain it speaks HTTPS, and requires a certificate for that name from thi
 
 The requests go to the addresses in turn. As a browser does with a name that has several addresses, the client tries
 the next if it cannot connect. A request that has been sent is never repeated.
+
+While the file LEDGER.light exists, it sends a quarter of the requests.
 """
 
 import argparse
 import contextlib
 import http.client
 import json
+import os
 import signal
 import ssl
 import threading
@@ -57,6 +60,8 @@ def send(ledger, addresses, site, thread, ended):
     turn, due = thread, time.monotonic() + INTERVAL * thread / THREADS
     while not ended.wait(due - time.monotonic()):
         turn, due = (turn + 1) % len(addresses), time.monotonic() + INTERVAL
+        if thread > 0 and os.path.exists(f"{ledger.path}.light"):
+            continue
         ledger.append(add_row(addresses[turn:] + addresses[:turn], *site))
 
 

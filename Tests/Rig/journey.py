@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import pathlib
 import subprocess
 import threading
 import time
@@ -188,6 +189,8 @@ def test_a_promotion_is_fenced():
 
 
 def test_the_site_returns_from_its_backups_after_all_members_are_lost():
+    # The remaining steps mostly wait. The soak repeats them under the full load.
+    pathlib.Path(f"{LEDGER.path}.light").touch()
     data_faults.lose_all_members()
 
 
