@@ -57,6 +57,7 @@ import Testing
     @Test(arguments: [
         "move,installing,slowReboot,target,5", "move,installing,restore,target,1",
         "promotion,starting,lateRestore,leader,11", "promotion,done,restore,source,20",
+        "switchover,starting,restore,source,2",
     ])
     func aFaultAroundATaskLeavesNothingBehind(_ words: String) {
         #expect(run(Transfer.matching(words)).handoverFaults == 1)
