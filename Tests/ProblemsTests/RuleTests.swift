@@ -161,6 +161,7 @@ private let machineCases = [
     },
     Case("a machine that was installed again waits for its earlier registration") {
         $0.view.nameConflicts["m1"] = NameConflict(address: "10.0.0.1")
+        $0.view.nameConflicts["m9"] = NameConflict(address: "10.0.0.9")
     },
     Case("a duplicate address", "error duplicate-address address/10.0.0.1") {
         $0.view.machines["m2"]?.address = "10.0.0.1"

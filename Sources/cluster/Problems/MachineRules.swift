@@ -138,7 +138,8 @@ extension ClusterView {
 
     private var duplicateNames: [Finding] {
         nameConflicts.map { name, conflict in
-            let isSuccessor = machines[name]?.address == conflict.address
+            // The conflict outlasts the earlier registration until the machine tries again.
+            let isSuccessor = machines[name].map { $0.address == conflict.address } ?? true
             return Finding(
                 problem(
                     "name/\(name)", .duplicateName, .error, on: name,
