@@ -93,6 +93,22 @@ struct MachineNotesTests {
         #expect(bench.losses == [] && diverged == [])
     }
 
+    @Test func aCopyThatWasPrunedAfterTheBackupIsNotListedAgain() throws {
+        empty()
+        let backup = bench.view.volumeTransfers
+        try #require(diverged.count == 1)
+        let pruned = diverged[0]
+        bench.commit(
+            try VolumePruning(VolumeAddress("db", namespace: nil), on: nil, in: bench.view).writes)
+        bench.run()
+        for _ in 0..<2 {
+            bench.restore(backup)
+            report("m1", "m2")
+            bench.run()
+            #expect(!diverged.contains(pruned))
+        }
+    }
+
     @Test func aMachineDeletesNothingBeforeItsNotesAreRecalled() throws {
         empty()
         bench.restore(VolumeTransfers())

@@ -23,7 +23,14 @@ struct MachineNotes {
         guard let notes = ledger.notes, notes.cluster != cluster,
             draft.work.tasks[name]?.notes?.cluster != cluster
         else { return true }
-        for var copy in notes.copies where copy.machine == name && isForgotten(copy) {
+        let gone = notes.copies.filter { $0.role == .discarded }.map(\.id)
+        for copy in draft.transfers.copies
+        where copy.machine == name && copy.role == .diverged && gone.contains(copy.id) {
+            guard draft.hasRoom else { return false }
+            draft.delete(copy)
+        }
+        for var copy in notes.copies
+        where copy.machine == name && copy.place == .aside && isForgotten(copy) {
             guard draft.hasRoom else { return false }
             (copy.role, copy.place) = (.diverged, .aside)
             (copy.machineID, copy.cluster) = (machine.id, cluster)
@@ -49,7 +56,13 @@ struct MachineNotes {
         var updates: [String: VolumeNotes] = [:]
         for name in draft.view.machines.keys.sorted() where !draft.unrecalled.contains(name) {
             guard let ledger = draft.view.machines[name]?.ledger else { continue }
-            let notes = wanted[name] ?? blank
+            var notes = wanted[name] ?? blank
+            // The IDs of the last copies that are gone stay, as a backup may still have their records.
+            let gone = (ledger.notes?.copies ?? []).filter { old in
+                !draft.transfers.copies.contains { $0.id == old.id && $0.role != .discarded }
+            }
+            let remembered = 16
+            notes.copies += gone.prefix(remembered).map { VolumeCopy(id: $0.id, role: .discarded) }
             if notes != ledger.notes ?? blank { updates[name] = notes }
         }
         return updates
@@ -57,12 +70,13 @@ struct MachineNotes {
 
     private var blank: VolumeNotes { VolumeNotes(cluster: cluster) }
 
-    /// A copy that is being put in place is known by its stamp instead.
+    /// A copy that is being put in place is not recalled, since its stamp tells what became of it.
     private var wanted: [String: VolumeNotes] {
         let installed = draft.transfers.operations.filter { $0.phase == .installing }.map(\.copy)
         var all: [String: VolumeNotes] = [:]
-        for copy in draft.transfers.copies
-        where copy.role == .diverged && copy.place == .aside && !installed.contains(copy.id) {
+        for var copy in draft.transfers.copies where copy.role == .diverged && copy.place == .aside
+        {
+            if installed.contains(copy.id) { copy.place = .maybeInstalled }
             all[copy.machine, default: blank].copies.append(copy)
         }
         for loss in draft.transfers.losses where !loss.accepted {
