@@ -161,7 +161,6 @@ private let machineCases = [
     },
     Case("a machine that was installed again waits for its earlier registration") {
         $0.view.nameConflicts["m1"] = NameConflict(address: "10.0.0.1")
-        $0.view.nameConflicts["m9"] = NameConflict(address: "10.0.0.9")
     },
     Case("a duplicate address", "error duplicate-address address/10.0.0.1") {
         $0.view.machines["m2"]?.address = "10.0.0.1"
@@ -273,6 +272,13 @@ extension SampleCluster {
         cluster.run(web, on: "m1") { ($0.health, $0.since) = (.unproven, since) }
         #expect(cluster.problems.isEmpty)
         #expect(cluster.view.assessment(at: cluster.now).transitions.map(\.id) == ["unit/\(web)"])
+    }
+
+    @Test mutating func aReinstalledMachineIsNoDuplicateAfterItsOldRegistration() {
+        cluster.view.nameConflicts["m9"] = NameConflict(address: "10.0.0.9")
+        #expect(cluster.problems.contains { $0.id == "name/m9" })
+        cluster.view.nodes["m9"] = NodeRecord(name: "m9", addresses: ["10.0.0.9"])
+        #expect(!cluster.problems.contains { $0.id == "name/m9" })
     }
 
     @Test mutating func usersTextStaysText() throws {

@@ -139,7 +139,8 @@ extension ClusterView {
     private var duplicateNames: [Finding] {
         nameConflicts.map { name, conflict in
             // The conflict outlasts the earlier registration until the machine tries again.
-            let isSuccessor = machines[name].map { $0.address == conflict.address } ?? true
+            let addresses = machines[name].map { [$0.address] } ?? nodes[name]?.addresses ?? []
+            let isSuccessor = addresses.contains(conflict.address)
             return Finding(
                 problem(
                     "name/\(name)", .duplicateName, .error, on: name,
