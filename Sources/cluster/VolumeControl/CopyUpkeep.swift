@@ -21,18 +21,21 @@ struct CopyUpkeep {
         }
         for copy in draft.transfers.copies where copy.role == .standby || copy.role == .previous {
             let role = role(of: copy)
-            // A move that the restored store does not know has used up this standby copy.
-            let wasInstalled = copy.contents.volumes.allSatisfy {
-                guard let stamp = draft.stamps[$0.volume]?[copy.machine] else { return false }
-                return draft.isOutdated(stamp) && stamp.copy >= copy.id
-            }
-            if copy.role == .standby, role == .diverged, wasInstalled {
+            if copy.role == .standby, role == .diverged, wasInstalled(copy) {
                 draft.delete(copy)
                 continue
             }
             draft.change(copy) {
                 ($0.role, $0.imageFailure) = (role, draft.work.imageFailure(for: copy))
             }
+        }
+    }
+
+    /// Whether a move that the restored store does not know has used up this copy.
+    private func wasInstalled(_ copy: VolumeCopy) -> Bool {
+        copy.contents.volumes.allSatisfy {
+            guard let stamp = draft.stamps[$0.volume]?[copy.machine] else { return false }
+            return draft.isOutdated(stamp) && stamp.hasUsedUp(copy)
         }
     }
 

@@ -2,6 +2,8 @@ internal import Base
 
 /// The limits and timeouts of operations on volumes.
 enum Limits {
+    /// A machine remembers this many diverged copies that it no longer has.
+    static let goneCopies = 16
     /// When a standby's machine pulls an image again after a failure, and after a success.
     static let imageRetry = Instant.Span.seconds(300)
     static let imageCheck = Instant.Span.seconds(3_600)

@@ -53,16 +53,16 @@ struct MachineNotes {
     /// The new notes of those machines whose own are outdated. An earlier release keeps none.
     var updates: [String: VolumeNotes] {
         let wanted = wanted
+        let existing = Set(draft.transfers.copies.filter { $0.role != .discarded }.map(\.id))
         var updates: [String: VolumeNotes] = [:]
         for name in draft.view.machines.keys.sorted() where !draft.unrecalled.contains(name) {
             guard let ledger = draft.view.machines[name]?.ledger else { continue }
             var notes = wanted[name] ?? blank
             // The IDs of the last copies that are gone stay, as a backup may still have their records.
-            let gone = (ledger.notes?.copies ?? []).filter { old in
-                !draft.transfers.copies.contains { $0.id == old.id && $0.role != .discarded }
+            let gone = (ledger.notes?.copies ?? []).map(\.id).filter { !existing.contains($0) }
+            notes.copies += gone.prefix(Limits.goneCopies).map {
+                VolumeCopy(id: $0, role: .discarded)
             }
-            let remembered = 16
-            notes.copies += gone.prefix(remembered).map { VolumeCopy(id: $0.id, role: .discarded) }
             if notes != ledger.notes ?? blank { updates[name] = notes }
         }
         return updates

@@ -66,11 +66,7 @@ struct ReplacedCopies {
     private func forgetInstalled(_ parts: [CopyElection], on machine: String) {
         let stamps = parts.compactMap { $0.stamp(on: machine) }
         for copy in draft.transfers.copies(of: group.data)
-        where copy.machine == machine
-            && stamps.contains(where: {
-                $0.copy == copy.id || copy.role == .standby && $0.copy > copy.id
-            })
-        {
+        where copy.machine == machine && stamps.contains(where: { $0.hasUsedUp(copy) }) {
             draft.delete(copy)
         }
     }
@@ -100,5 +96,12 @@ extension Draft {
     /// Whether a unit would find this copy, although it was last stamped before a restore of the store.
     func isOutdated(_ stamp: VolumeStamp) -> Bool {
         stamp.isInPlace && stamp.exists && stamp.cluster != context.cluster
+    }
+}
+
+extension VolumeStamp {
+    /// A later copy to the same machine takes over the files of its standby copy.
+    func hasUsedUp(_ other: VolumeCopy) -> Bool {
+        copy == other.id || other.role == .standby && copy > other.id
     }
 }
