@@ -26,7 +26,10 @@ missing_packages() {
     local line name
     package_names "$@" | while read -r line; do
         for name in ${line//|/ }; do ! is_installed "$name" || continue 2; done
-        for name in ${line//|/ }; do ! apt-cache show "$name" >/dev/null 2>&1 || break; done
+        # A question to apt can take a second, so the last name is taken without one.
+        for name in ${line//|/ }; do
+            [[ $name == "${line##*|}" ]] || ! apt-cache show "$name" >/dev/null 2>&1 || break
+        done
         printf '%s\n' "$name"
     done | sort -u
 }
