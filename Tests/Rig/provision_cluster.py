@@ -6,7 +6,7 @@ import subprocess
 from clusters import FOUR
 from image_nodes import add, boot_id, destructive, main, needs, node, rig, slow, until, write
 from nodes import rig_folder
-from releases import FOLDER, command, leadership, martlet, problem_kinds, query, sh
+from releases import FOLDER, command, leadership, martlet, problem_kinds, query, sh, signal_cli
 from web_traffic import conditions
 
 NETWORK = "[Match]\nName=eth0\n[Network]\nAddress=%s/24\n"
@@ -194,7 +194,7 @@ def test_a_power_cut_during_a_trial_reverts():
     with subprocess.Popen(command("provision", "apply", site("four", endless), "--machines", "n4")) as cli:
         until("the unit runs", lambda: node("n4", "pgrep", "-x", "tail", check=False).returncode == 0)
         assert "has not ended" in martlet("provision", "rollback", "--machines", "n1", code=1).stdout
-        subprocess.run(["pkill", "-TERM", "-f", f"^[^ ]*martlet --config [^ ]* provision apply {FOLDER}"], check=True)
+        signal_cli(cli, "TERM")
         assert cli.wait() != 0
     rig("crash", "n4")
     rig("start", "n4")

@@ -51,7 +51,16 @@ def small_bundle(version, *options, mebibytes=3, key=KEY):
 
 
 def command(*words):
-    return [RIG, "outside", MARTLET, "--config", str(FOLDER / "cluster" / "config"), *map(str, words)]
+    # An option before the subcommand makes the CLI build its whole command tree, which is dear in a debug build.
+    return [RIG, "outside", "/usr/bin/env", f"MARTLET_CONFIG={FOLDER}/cluster/config", MARTLET, *map(str, words)]
+
+
+def signal_cli(process, name):
+    """`process` runs a `command`. The wrappers between it and the CLI would not pass the signal on."""
+    pid = str(process.pid)
+    while pathlib.Path("/proc", pid, "comm").read_text() != "martlet\n":
+        (pid,) = subprocess.check_output(["pgrep", "--parent", pid], text=True).split()
+    subprocess.run(["kill", f"-{name}", pid], check=True)
 
 
 def martlet(*words, code=0):

@@ -21,6 +21,7 @@ from releases import (
     martlet,
     query,
     sh,
+    signal_cli,
 )
 from web_traffic import conditions, requests_from, start_service
 
@@ -225,7 +226,7 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
         start = command("update", "rollout", "2", *SKIP, "--yes", "--reboot-timeout", "5s")
         with subprocess.Popen(start, stdout=subprocess.PIPE, text=True) as cli:
             assert any("n4: " in line for line in cli.stdout)
-            subprocess.run(["pkill", "-KILL", "-f", str(FOLDER / "cluster" / "config")], check=True)
+            signal_cli(cli, "KILL")
         until("it has halted", lambda: state().get("phase") == "halted", patience=INSTALLATION)
         until("status shows it", lambda: "use 'martlet update unlock n4'" in martlet("status").stdout)
         assert "is offline" in martlet("update", "resume", code=1).stderr
