@@ -153,7 +153,8 @@ def test_a_canary_that_its_peers_cannot_reach_is_the_only_machine_touched():
     error = rollout(bundle("2"), delta(), code=1).stderr
     assert "rolled back: version 2 failed on 'n4'" in error and "its peers cannot use 'agent'" in error, error
     assert [reboots(name) for name in NODES] == [0, 0, 0, 1] and set(versions().values()) == {"1"}
-    for name in order()[:2]:
+    (uploaded_to,) = (name for name in NODES if "received version 2 for a rollout" in history(name))
+    for name in set(NODES) - {uploaded_to}:
         await_event(name, "downloaded the delta to version 2")
     assert not any("installed" in event for name in NODES[:3] for event in history(name))
     sh("n4", "systemctl disable wall.service")
