@@ -9,15 +9,18 @@ extension ClusterView {
     /// Several lines, with control characters escaped.
     package func explanation(of unit: String) -> String {
         let lines =
-            [stateSummary(of: unit)] + jobDetails(of: unit) + rolloutDetails(of: unit)
-            + banDetails(of: unit) + PlacementExplainer(self).lines(unit: unit)
+            [
+                [stateSummary(of: unit)], waitDetails(of: unit), jobDetails(of: unit),
+                rolloutDetails(of: unit), banDetails(of: unit),
+                PlacementExplainer(self).lines(unit: unit),
+            ].joined()
         return lines.map { TerminalText.escape($0) }.joined(separator: "\n")
     }
 
     /// The first line.
     package func stateSummary(of unit: String) -> String {
         let places = currentLocations(unit)
-        if let reason = verdicts[unit]?.reason {
+        if let reason = verdicts[unit]?.reason, !keepsFailing(unit) {
             let active = places.first { $0.report?.active == "active" }?.machine
             let state = active.map { "runs on '\($0)', and waits for another machine" }
             return "'\(unit)' \(state ?? "is pending"): \(reason)"
@@ -33,6 +36,20 @@ extension ClusterView {
         let machines = places.count == 1 ? "'\(first.machine)'" : counted(places.count, "machine")
         return places.lazy.compactMap { obstacle(of: unit, $0) }.first
             ?? "'\(unit)' is assigned to \(machines)"
+    }
+
+    /// Whether the unit is in a crash loop, or cannot be started, wherever it is assigned.
+    /// Placement then looks for another machine, but the failure is what the operator must fix.
+    private func keepsFailing(_ unit: String) -> Bool {
+        let reports = currentLocations(unit).map { $0.report ?? UnitReport() }
+        return !reports.isEmpty
+            && reports.allSatisfy { $0.crashLoopSince != 0 || $0.hopeless && !$0.trouble.isEmpty }
+    }
+
+    /// Placement's reason, if the first line names a failure instead.
+    private func waitDetails(of unit: String) -> [String] {
+        guard let reason = verdicts[unit]?.reason, keepsFailing(unit) else { return [] }
+        return ["  waits for another machine: \(reason)"]
     }
 
     private func stateWithoutMachine(of unit: String) -> String {
