@@ -239,7 +239,7 @@ def test_a_rollout_is_followed_to_its_end():
     page.click("Resume", "section:first-child")
     page.sees("updated", ".badge", patience=INSTALLATION)
     picture("rollout")
-    page.sees("complete", ".badge", patience=400)
+    page.sees("complete", ".badge", patience=3 * INSTALLATION)
     assert query("status")["versions"] == {"2": 4}
     assert "MiB" in page.text(".tiles")
     assert "(dashboard) asked to start the rollout" in martlet("events", "-n", "1000").stdout
