@@ -432,7 +432,7 @@ struct  Martlet__Volume__VolumeNotes
 {
   ProtobufCMessage base;
   /*
-   * The diverged copies that it has set aside.
+   * The diverged copies that it has set aside. Of the last that are gone, only the IDs.
    */
   size_t n_copies;
   Martlet__Volume__VolumeCopy **copies;

@@ -912,7 +912,7 @@ extension VolumeLoss: @unsafe Packed {
 
 /// The records that a machine keeps on its disk, so that a restore of the store does not lose them.
 package struct VolumeNotes: WireMessage {
-    /// The diverged copies that it has set aside.
+    /// The diverged copies that it has set aside. Of the last that are gone, only the IDs.
     package var copies: [VolumeCopy]
     /// The open losses of its current copies, and those whose data it has.
     package var losses: [VolumeLoss]
