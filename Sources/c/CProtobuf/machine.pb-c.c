@@ -682,7 +682,7 @@ void   martlet__machine__machine_tunnel_request__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[11] =
 {
   {
     "secret",
@@ -768,20 +768,72 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "container_only",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__CallTicket, container_only),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "user",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__CallTicket, user),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "directory",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__CallTicket, directory),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "environment",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Machine__CallTicket, n_environment),
+    offsetof(Martlet__Machine__CallTicket, environment),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
   1,   /* field[1] = arguments */
+  7,   /* field[7] = container_only */
+  9,   /* field[9] = directory */
+  10,   /* field[10] = environment */
   4,   /* field[4] = follow */
   6,   /* field[6] = json */
   3,   /* field[3] = lines */
   0,   /* field[0] = secret */
   5,   /* field[5] = since_us */
   2,   /* field[2] = terminal */
+  8,   /* field[8] = user */
 };
 static const ProtobufCIntRange martlet__machine__call_ticket__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
 {
@@ -791,7 +843,7 @@ const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
   "Martlet__Machine__CallTicket",
   "martlet.machine",
   sizeof(Martlet__Machine__CallTicket),
-  7,
+  11,
   martlet__machine__call_ticket__field_descriptors,
   martlet__machine__call_ticket__field_indices_by_name,
   1,  martlet__machine__call_ticket__number_ranges,

@@ -373,7 +373,7 @@ const ProtobufCMessageDescriptor martlet__project__service_dependency__descripto
   (ProtobufCMessageInit) martlet__project__service_dependency__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[12] =
 {
   {
     "name",
@@ -507,6 +507,18 @@ static const ProtobufCFieldDescriptor martlet__project__project_service__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "peers",
+    12,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__ProjectService, n_peers),
+    offsetof(Martlet__Project__ProjectService, peers),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_service__field_indices_by_name[] = {
   3,   /* field[3] = change */
@@ -516,6 +528,7 @@ static const unsigned martlet__project__project_service__field_indices_by_name[]
   8,   /* field[8] = earlier_run */
   7,   /* field[7] = earlier_update */
   0,   /* field[0] = name */
+  11,   /* field[11] = peers */
   5,   /* field[5] = replaces */
   4,   /* field[4] = step */
   1,   /* field[1] = unit */
@@ -524,7 +537,7 @@ static const unsigned martlet__project__project_service__field_indices_by_name[]
 static const ProtobufCIntRange martlet__project__project_service__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
 {
@@ -534,7 +547,7 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   "Martlet__Project__ProjectService",
   "martlet.project",
   sizeof(Martlet__Project__ProjectService),
-  11,
+  12,
   martlet__project__project_service__field_descriptors,
   martlet__project__project_service__field_indices_by_name,
   1,  martlet__project__project_service__number_ranges,

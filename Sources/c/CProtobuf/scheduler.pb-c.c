@@ -1692,7 +1692,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[18] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[20] =
 {
   {
     "id",
@@ -1910,9 +1910,34 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "architecture",
+    31,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, architecture),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "takes_container_calls",
+    32,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, takes_container_calls),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
+  18,   /* field[18] = architecture */
   1,   /* field[1] = boot */
   15,   /* field[15] = copies_volumes */
   4,   /* field[4] = cpu */
@@ -1929,6 +1954,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   5,   /* field[5] = memory */
   14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
+  19,   /* field[19] = takes_container_calls */
   6,   /* field[6] = version */
 };
 static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[5 + 1] =
@@ -1938,7 +1964,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 20, 14 },
   { 25, 16 },
   { 30, 17 },
-  { 0, 18 }
+  { 0, 20 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1948,7 +1974,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  18,
+  20,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   5,  martlet__scheduler__machine_record__number_ranges,

@@ -89,10 +89,22 @@ struct  Martlet__Image__PushedImage
    * scheduler sets it, and deletes the image an hour later.
    */
   uint64_t unused_since;
+  /*
+   * The names under which a machine has pulled it, each as NAME:TAG@DIGEST with the registry's digest.
+   * That is not the image's digest here, because podman does not keep a registry's compressed layers.
+   */
+  size_t n_origins;
+  char **origins;
+  /*
+   * Those of the origins that `martlet compose pull` has taken, and that wait for the next
+   * deployment. They keep the image.
+   */
+  size_t n_pending;
+  char **pending;
 };
 #define MARTLET__IMAGE__PUSHED_IMAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__image__pushed_image__descriptor) \
-    , NULL, 0,NULL, 0, 0, 0 }
+    , NULL, 0,NULL, 0, 0, 0, 0,NULL, 0,NULL }
 
 
 /*

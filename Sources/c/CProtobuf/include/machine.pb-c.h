@@ -71,10 +71,22 @@ struct  Martlet__Machine__CallTicket
    * For logs: each entry as a JSON object, in journalctl's format.
    */
   protobuf_c_boolean json;
+  /*
+   * For logs: only what the unit's container has written.
+   */
+  protobuf_c_boolean container_only;
+  /*
+   * For a command in a container: USER[:GROUP], the working directory, and variables as NAME=VALUE.
+   * The defaults are the container's.
+   */
+  char *user;
+  char *directory;
+  size_t n_environment;
+  char **environment;
 };
 #define MARTLET__MACHINE__CALL_TICKET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__call_ticket__descriptor) \
-    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0 }
+    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 struct  Martlet__Machine__Window

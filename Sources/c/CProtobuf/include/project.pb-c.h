@@ -134,10 +134,15 @@ struct  Martlet__Project__ProjectService
    */
   uint64_t changed_in;
   uint64_t changed_at;
+  /*
+   * The services that are members of one cluster with it. Only one of them is updated at a time.
+   */
+  size_t n_peers;
+  char **peers;
 };
 #define MARTLET__PROJECT__PROJECT_SERVICE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_service__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0, {0,NULL}, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0, {0,NULL}, 0, 0, 0,NULL }
 
 
 struct  Martlet__Project__ProjectRecord

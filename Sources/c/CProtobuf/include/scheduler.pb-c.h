@@ -413,10 +413,18 @@ struct  Martlet__Scheduler__MachineRecord
    * It keeps what containers write to attached files with [X-Mount], and places their units by that.
    */
   protobuf_c_boolean keeps_mounts;
+  /*
+   * As in an image's platform, such as "amd64". Empty from older schedulers.
+   */
+  char *architecture;
+  /*
+   * It takes the tickets for pulls and the options of CallTicket for containers (machine.proto).
+   */
+  protobuf_c_boolean takes_container_calls;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 /*

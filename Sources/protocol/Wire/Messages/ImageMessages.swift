@@ -114,6 +114,14 @@ package struct PushedImage: WireMessage {
     /// Since when nothing has kept it, in seconds since 1970; 0 while something does. The leading
     /// scheduler sets it, and deletes the image an hour later.
     package var unusedSince: UInt64
+    /// The names under which a machine has pulled it, each as NAME:TAG@DIGEST with the registry's
+    /// digest.
+    /// That is not the image's digest here, because podman does not keep a registry's compressed
+    /// layers.
+    package var origins: [String]
+    /// Those of the origins that `martlet compose pull` has taken, and that wait for the next
+    /// deployment. They keep the image.
+    package var pending: [String]
 
     package init() { self.init(index: nil) }
 
@@ -122,13 +130,17 @@ package struct PushedImage: WireMessage {
         platforms: [ImagePlatform] = [],
         pushed: UInt64 = 0,
         isBuild: Bool = false,
-        unusedSince: UInt64 = 0
+        unusedSince: UInt64 = 0,
+        origins: [String] = [],
+        pending: [String] = []
     ) {
         self.index = index
         self.platforms = platforms
         self.pushed = pushed
         self.isBuild = isBuild
         self.unusedSince = unusedSince
+        self.origins = origins
+        self.pending = pending
     }
 }
 
@@ -155,6 +167,8 @@ extension PushedImage: @unsafe Packed {
         pushed = unsafe raw.pushed
         isBuild = unsafe raw.is_build != 0
         unusedSince = unsafe raw.unused_since
+        origins = unsafe Array(unpacking: raw.origins, raw.n_origins)
+        pending = unsafe Array(unpacking: raw.pending, raw.n_pending)
     }
 
     package func pack(into raw: inout Martlet__Image__PushedImage, _ arena: MessageArena) {
@@ -164,6 +178,10 @@ extension PushedImage: @unsafe Packed {
         unsafe raw.pushed = pushed
         unsafe raw.is_build = isBuild ? 1 : 0
         unsafe raw.unused_since = unusedSince
+        unsafe raw.n_origins = origins.count
+        unsafe raw.origins = arena.copy(origins)
+        unsafe raw.n_pending = pending.count
+        unsafe raw.pending = arena.copy(pending)
     }
 }
 

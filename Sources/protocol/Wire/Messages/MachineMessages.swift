@@ -21,6 +21,14 @@ package struct CallTicket: WireMessage {
     package var sinceUs: UInt64
     /// For logs: each entry as a JSON object, in journalctl's format.
     package var json: Bool
+    /// For logs: only what the unit's container has written.
+    package var containerOnly: Bool
+    /// For a command in a container: USER[:GROUP], the working directory, and variables as
+    /// NAME=VALUE.
+    /// The defaults are the container's.
+    package var user: String
+    package var directory: String
+    package var environment: [String]
 
     package init() { self.init(secret: []) }
 
@@ -31,7 +39,11 @@ package struct CallTicket: WireMessage {
         lines: UInt32 = 0,
         follow: Bool = false,
         sinceUs: UInt64 = 0,
-        json: Bool = false
+        json: Bool = false,
+        containerOnly: Bool = false,
+        user: String = "",
+        directory: String = "",
+        environment: [String] = []
     ) {
         self.secret = secret
         self.arguments = arguments
@@ -40,6 +52,10 @@ package struct CallTicket: WireMessage {
         self.follow = follow
         self.sinceUs = sinceUs
         self.json = json
+        self.containerOnly = containerOnly
+        self.user = user
+        self.directory = directory
+        self.environment = environment
     }
 }
 
@@ -68,6 +84,10 @@ extension CallTicket: @unsafe Packed {
         follow = unsafe raw.follow != 0
         sinceUs = unsafe raw.since_us
         json = unsafe raw.json != 0
+        containerOnly = unsafe raw.container_only != 0
+        user = unsafe String(unpacking: raw.user)
+        directory = unsafe String(unpacking: raw.directory)
+        environment = unsafe Array(unpacking: raw.environment, raw.n_environment)
     }
 
     package func pack(into raw: inout Martlet__Machine__CallTicket, _ arena: MessageArena) {
@@ -79,6 +99,11 @@ extension CallTicket: @unsafe Packed {
         unsafe raw.follow = follow ? 1 : 0
         unsafe raw.since_us = sinceUs
         unsafe raw.json = json ? 1 : 0
+        unsafe raw.container_only = containerOnly ? 1 : 0
+        unsafe raw.user = arena.copy(user)
+        unsafe raw.directory = arena.copy(directory)
+        unsafe raw.n_environment = environment.count
+        unsafe raw.environment = arena.copy(environment)
     }
 }
 

@@ -194,6 +194,8 @@ package struct ProjectService: WireMessage {
     /// Both are 0 if that is unknown, and after a rollback.
     package var changedIn: UInt64
     package var changedAt: UInt64
+    /// The services that are members of one cluster with it. Only one of them is updated at a time.
+    package var peers: [String]
 
     package init() { self.init(name: "") }
 
@@ -208,7 +210,8 @@ package struct ProjectService: WireMessage {
         earlierUpdate: UInt64 = 0,
         earlierRun: [UInt8] = [],
         changedIn: UInt64 = 0,
-        changedAt: UInt64 = 0
+        changedAt: UInt64 = 0,
+        peers: [String] = []
     ) {
         self.name = name
         self.unit = unit
@@ -221,6 +224,7 @@ package struct ProjectService: WireMessage {
         self.earlierRun = earlierRun
         self.changedIn = changedIn
         self.changedAt = changedAt
+        self.peers = peers
     }
 }
 
@@ -253,6 +257,7 @@ extension ProjectService: @unsafe Packed {
         earlierRun = unsafe [UInt8](unpacking: raw.earlier_run)
         changedIn = unsafe raw.changed_in
         changedAt = unsafe raw.changed_at
+        peers = unsafe Array(unpacking: raw.peers, raw.n_peers)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectService, _ arena: MessageArena) {
@@ -269,6 +274,8 @@ extension ProjectService: @unsafe Packed {
         unsafe raw.earlier_run = arena.copy(earlierRun)
         unsafe raw.changed_in = changedIn
         unsafe raw.changed_at = changedAt
+        unsafe raw.n_peers = peers.count
+        unsafe raw.peers = arena.copy(peers)
     }
 }
 

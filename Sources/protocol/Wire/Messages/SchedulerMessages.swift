@@ -698,6 +698,10 @@ package struct MachineRecord: WireMessage {
     /// It keeps what containers write to attached files with [X-Mount], and places their units by
     /// that.
     package var keepsMounts: Bool
+    /// As in an image's platform, such as "amd64". Empty from older schedulers.
+    package var architecture: String
+    /// It takes the tickets for pulls and the options of CallTicket for containers (machine.proto).
+    package var takesContainerCalls: Bool
 
     package init() { self.init(id: "") }
 
@@ -719,7 +723,9 @@ package struct MachineRecord: WireMessage {
         runsProjects: Bool = false,
         copiesVolumes: Bool = false,
         ledger: VolumeLedger? = nil,
-        keepsMounts: Bool = false
+        keepsMounts: Bool = false,
+        architecture: String = "",
+        takesContainerCalls: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -739,6 +745,8 @@ package struct MachineRecord: WireMessage {
         self.copiesVolumes = copiesVolumes
         self.ledger = ledger
         self.keepsMounts = keepsMounts
+        self.architecture = architecture
+        self.takesContainerCalls = takesContainerCalls
     }
 }
 
@@ -778,6 +786,8 @@ extension MachineRecord: @unsafe Packed {
         copiesVolumes = unsafe raw.copies_volumes != 0
         ledger = unsafe VolumeLedger?(unpacking: raw.ledger)
         keepsMounts = unsafe raw.keeps_mounts != 0
+        architecture = unsafe String(unpacking: raw.architecture)
+        takesContainerCalls = unsafe raw.takes_container_calls != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -800,6 +810,8 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.copies_volumes = copiesVolumes ? 1 : 0
         unsafe raw.ledger = arena.copy(ledger)
         unsafe raw.keeps_mounts = keepsMounts ? 1 : 0
+        unsafe raw.architecture = arena.copy(architecture)
+        unsafe raw.takes_container_calls = takesContainerCalls ? 1 : 0
     }
 }
 
