@@ -244,7 +244,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
-                "Readiness",
+                "Readiness", "ImageCatalog", "Containers",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -451,7 +451,7 @@ let package = Package(
             "cli/ClusterQueries",
             [
                 "VolumeControl", "VolumeFiles", "Volumes",
-                "ImageCatalog", "ImageFormat", "Daemon",
+                "ImageCatalog", "ImageFormat", "Containers", "Daemon",
                 "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
@@ -489,7 +489,8 @@ let package = Package(
         library(
             "cli/ComposeCommands",
             [
-                "Compose", "Projects", "IngressModel", "Problems", "Plans", "Tickets",
+                "Compose", "Projects", "ImageCatalog", "IngressModel", "Problems", "Plans",
+                "Tickets",
                 "VolumeControl", "VolumeFiles", "Volumes",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
@@ -657,7 +658,7 @@ let package = Package(
             "ProjectsTests",
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
-                "Base",
+                "ImageCatalog", "Base",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),
@@ -670,7 +671,7 @@ let package = Package(
         tests(
             "TimelineTests",
             ["Timeline", "ClusterModel", "OmahaServer", "Dashboard", "Wire", "Base"]),
-        tests("ComposeTests", ["Compose", "UnitFiles"]),
+        tests("ComposeTests", ["Compose", "UnitFiles", "Base"]),
         tests("YAMLTests", ["YAML"]),
         tests(
             "KubernetesTests", ["Kubernetes", "YAML", "UnitFiles", "Base"],

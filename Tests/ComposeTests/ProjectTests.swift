@@ -34,10 +34,11 @@ import UnitFiles
     }
 
     @Test func aBuiltImageServesEveryServiceThatNamesIt() throws {
-        let converted = try Converted(shop, inputs: .init(images: ["web": "cluster/web:1"]))
+        let converted = try Converted(shop)
         for service in ["web", "migrate"] {
-            try converted.expect("Image=cluster/web:1", of: service)
+            try converted.expect("Image=localhost/shop-web", of: service)
         }
+        #expect(converted.project.images.map(\.builder) == [nil, "web", "web"])
         let build = try #require(converted.project.builds.first)
         #expect(build.dockerfile == "/home/me/shop/app/Dockerfile" && build.target == "web")
         #expect(

@@ -19,22 +19,6 @@ import UnitFiles
         #expect(UnitSpec(unit.text, of: unit.name).keepsData)
     }
 
-    @Test(arguments: [
-        ("mariadb", "/var/lib/mysql"), ("'postgres:17-alpine'", "/var/lib/postgresql/data"),
-        ("postgres", "/var/lib/postgresql"),
-        ("'pgvector/pgvector:pg16'", "/var/lib/postgresql/data"),
-        ("'postgres:17', volumes: ['data:/var/lib/postgresql']", "/var/lib/postgresql/data"),
-        ("mariadb, volumes: ['data:/var/lib/mysql/']", nil),
-        ("mariadb, tmpfs: /var/lib/mysql", nil),
-        ("bitnami/mariadb", nil), ("redis", nil),
-    ])
-    func theVolumeOfAKnownImageIsKept(image: String, path: String?) throws {
-        let converted = try Converted("services: {web: {image: \(image)}}\n\(volumes)")
-        try converted.expect(
-            path.map { "Volume=shop..web\($0.replacing("/", with: "."))-1:\($0)" }
-                ?? "!Volume=shop..")
-    }
-
     @Test func replicasThatShareAVolumeFollowTheFirst() throws {
         let unit = try Converted(web: "scale: 2, volumes: ['data:/a']", volumes).unit()
         let spec = UnitSpec(unit.text, of: unit.name)

@@ -41,6 +41,17 @@ import Wire
         #expect(harness.images[Self.unit] == "web@" + Self.digests[0])
     }
 
+    @Test mutating func aRegistrysDigestMayComeFromTheClusterUnderAnother() {
+        assign("web:1@" + Self.digests[0])
+        pulled(Self.digests[1])
+        #expect(harness.images[Self.unit] == "web@" + Self.digests[1])
+        harness.run(Self.unit)
+        harness.send(.subnetChanged(units: [Self.unit]))
+        #expect(harness.pulls[Self.unit] == "web@" + Self.digests[1])
+        harness.send(.image(.pullFailed(for: Self.unit, "it is gone")))
+        #expect(harness.pulls[Self.unit] == "web:1@" + Self.digests[0])
+    }
+
     @Test mutating func aPinCannotNameAnotherRepository() {
         assign("web:1")
         pin("example.com/other@" + Self.digests[0])

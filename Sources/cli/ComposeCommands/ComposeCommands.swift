@@ -16,7 +16,8 @@ package struct ComposeNoun: ParsableCommand {
             "compose", "Run the services of a Compose file.",
             [
                 ComposeUpVerb.self, ComposeDownVerb.self, ComposeListVerb.self,
-                ComposeLogsVerb.self, ComposeExecVerb.self, ComposeConvertVerb.self,
+                ComposeLogsVerb.self, ComposeExecVerb.self, ComposePullVerb.self,
+                ComposeConvertVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

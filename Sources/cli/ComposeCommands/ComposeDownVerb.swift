@@ -41,6 +41,7 @@ package struct ComposeDownVerb: Verb {
             _ = try plan(client, before)
             try session.confirm(yes, "delete \(Formatting.names(names)) with all data".printable)
         }
+        try client.changeImages { images, _ in volumes ? images.release : images.retention }
         try remove(client)
         let offline = Set(services.flatMap(before.machines(of:))).filter {
             before.machines[$0] == nil

@@ -35,6 +35,11 @@ package struct ComposeUpVerb: Verb {
     package var dryRun = false
     @Flag(help: "Use the images that were pushed before, instead of building them.")
     package var noBuild = false
+    @Option(
+        help: ArgumentHelp(
+            "'always' takes the images that the tags have now; 'missing' and 'never' do not. Default: "
+                + "each service's pull_policy.", valueName: "policy"))
+    package var pull: String?
     @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
     package var removeOrphans = false
     @Flag(help: "Do not wait for the deployment.") package var noBlock = false
@@ -61,6 +66,7 @@ package struct ComposeUpVerb: Verb {
         let client = ProjectClient(project.name, session)
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
+        draft.pullPolicy = try pullPolicy()
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
         try confirm(preview, session)
@@ -69,6 +75,8 @@ package struct ComposeUpVerb: Verb {
         try mounts.confirmCreations(in: preview, isAgreed: yes || dryRun)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         try draft.pushFiles(isDryRun: dryRun)
+        // A new image may keep its data elsewhere.
+        try confirm(startsWithoutData: try draft.plan(), after: preview, session)
         let plan = try begin(&draft, mounts, client)
         show(plan, of: project, session)
         guard !dryRun, !noBlock else {
@@ -83,6 +91,7 @@ package struct ComposeUpVerb: Verb {
             }
             throw error
         }
+        try draft.takePendingImages(of: Set(project.services))
         // The first write to a mount may have come after the comparison, and kept the old files.
         let late = try MountDelivery(mounts.latent, client, question)
         if !late.editedServices.isEmpty {
@@ -93,6 +102,14 @@ package struct ComposeUpVerb: Verb {
         let domains = try DomainWait(client).run()
         session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
+    }
+
+    private func pullPolicy() throws(CommandError) -> ComposeImage.Policy? {
+        guard let pull, pull != "policy" else { return nil }
+        guard let policy = ComposeImage.Policy(pull) else {
+            throw .usage("invalid --pull '\(pull.printable)': expected always, missing or never")
+        }
+        return policy
     }
 
     /// Sends the files, and stores the deployment.
@@ -116,6 +133,9 @@ package struct ComposeUpVerb: Verb {
             client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
         }
         try mounts.markAsSent()
+        // A rollback removes a new service, so its image waits until it has come up.
+        try draft.takePendingImages(
+            of: Set(plan.entries.filter { $0.stored != nil }.map(\.service.name)))
         return plan
     }
 
@@ -133,7 +153,16 @@ package struct ComposeUpVerb: Verb {
             session.note("warning: \(warning.printable)")
             try session.confirm(yes || dryRun, "deploy without keeping those writes")
         }
-        let services = plan.startsWithoutData.joined(separator: ", and ").printable
+        try confirm(startsWithoutData: plan, after: nil, session)
+    }
+
+    private func confirm(
+        startsWithoutData plan: DeploymentPlan, after earlier: DeploymentPlan?,
+        _ session: CommandContext
+    ) throws(CommandError) {
+        let confirmed = earlier?.startsWithoutData ?? []
+        let services = plan.startsWithoutData.filter { !confirmed.contains($0) }
+            .joined(separator: ", and ").printable
         guard !services.isEmpty else { return }
         session.note("warning: this starts \(services). The data stays on its machine, unused")
         try session.confirm(yes || dryRun, "leave that data behind")
@@ -162,7 +191,8 @@ package struct ComposeUpVerb: Verb {
             let isRenamed = changed.count { $0.service.name == entry.service.name } > 1
             table.add([
                 entry.service.name, entry.action ?? "",
-                isRenamed ? "the unit \(entry.name)" : entry.changes.joined(separator: ", "),
+                ((isRenamed ? ["the unit \(entry.name)"] : []) + entry.details(isRenamed)).joined(
+                    separator: ", "),
             ])
         }
         let isJoined = plan.writes.isEmpty && plan.record.isActive

@@ -4,6 +4,7 @@ internal import ClusterQueries
 internal import CommandBase
 internal import Compose
 internal import EventLoop
+internal import ImageCatalog
 internal import Plans
 internal import Projects
 internal import UnitFiles
@@ -24,7 +25,12 @@ struct DeploymentDraft {
     /// The services that run again if they have ended.
     var named: Set<String>
     private var secrets: [(name: String, value: [UInt8])] = []
-    private var images: [String: String] = [:]
+    /// `up --pull`.
+    var pullPolicy: ComposeImage.Policy?
+    /// By service; nil until they are found.
+    private var images: [String: ServiceImage]?
+    private var hasPendingImages = false
+    private var printed: Set<String> = []
     private var localImages: [ComposeConversion.LocalImage] = []
     /// The references of `localImages` by path; nil until they are pushed.
     private var fileImages: [String: String]?
@@ -47,39 +53,36 @@ struct DeploymentDraft {
         }
     }
 
-    /// With `mayBeMissing`, an image that was never pushed keeps its local name.
+    /// With `mayBeMissing`, nothing is pulled, and an image that was never pushed keeps its local name.
     mutating func findImages(building: Bool, mayBeMissing: Bool) throws(CommandError) {
+        let wanted = project.images.filter { selected.contains($0.service) }
+        let built = building ? try build() : [:]
+        var resolver = try ImageResolver(client)
+        (resolver.policy, resolver.isDryRun) = (pullPolicy, mayBeMissing)
+        images = try resolver.resolve(wanted, built: built)
+        hasPendingImages = resolver.hasPending
+    }
+
+    private func build() throws(CommandError) -> [String: String] {
         let push = try ImagePush(session, in: project.name, collectsWhenUnused: true)
-        // With its digest in the unit, an image that is pushed again under its tag is a change.
-        for (service, name) in project.pulledImages where selected.contains(service) {
-            images[service] = try push.find(name)
-        }
-        var built: [(recipe: ImagePush.Build, name: String)] = []
+        var images: [String: String] = [:]
         for build in project.builds where selected.contains(build.service) {
-            let name = project.imageName(of: build)
-            guard building else {
-                images[build.service] = try push.find(name)
-                if images[build.service] != nil || mayBeMissing { continue }
-                throw .failed(
-                    "the cluster has no image '\(name)' for '\(build.service)'. Leave out --no-build"
-                )
-            }
-            let recipe = ImagePush.Build(build)
-            let outcome: ImagePush.Outcome
-            if let same = built.first(where: { $0.recipe == recipe }) {
-                outcome = try push.push(local: same.name, as: name)
-            } else {
-                session.note("building '\(build.service)'")
-                outcome = try push.build(recipe, as: name)
-                built.append((recipe, name))
-            }
-            session.note("pushed '\(name)': \(outcome.summary)")
-            images[build.service] = outcome.reference
-            let volumes = push.volumes(ofLocal: built.first { $0.recipe == recipe }?.name ?? name)
-            for warning in project.warnings(aboutImageVolumes: volumes, of: build.service) {
-                session.note("warning: \(warning)")
-            }
+            images[build.service] = try push.build(.init(build), as: project.imageName(of: build))
+                .reference
         }
+        return images
+    }
+
+    /// Ends the wait of the pulled images that these services have got. After a rollback, they then
+    /// keep their digests until the next pull.
+    func takePendingImages(of services: Set<String>) throws(CommandError) {
+        guard hasPendingImages else { return }
+        let left = Set(project.images.filter { !selected.contains($0.service) }.map(\.name))
+        let names = project.images.filter {
+            services.contains($0.service) && !left.contains($0.name)
+        }
+        .map { ImageName($0.name) }
+        try client.changeImages { $1.settingPending([], removing: names, in: project.name) }
     }
 
     /// Pushes the large paths that are only read, unless the cluster has the same files.
@@ -105,8 +108,13 @@ struct DeploymentDraft {
     private mutating func inputs(_ secrets: ProjectSecrets, _ view: ClusterView)
         -> ComposeConversion.Inputs
     {
+        let (deployed, found) = (ProjectImages(of: project.name, view), images ?? [:])
+        let all = project.images.map {
+            ($0.service, found[$0.service] ?? deployed.guess(for: $0.service, $0.name))
+        }
         var inputs = ComposeConversion.Inputs(
-            images: images, secrets: secrets.names, volumes: view.volumes(ofProject: project.name),
+            images: Dictionary(uniqueKeysWithValues: all), secrets: secrets.names,
+            volumes: view.volumes(ofProject: project.name),
             latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
         inputs.mountsImages = mountsImages ?? view.mountsImages(inProject: project.name)
         inputs.fileImages = fileImages ?? [:]
@@ -114,15 +122,15 @@ struct DeploymentDraft {
         return inputs
     }
 
-    /// Reads the cluster, and plans. Warnings are printed unless `isQuiet`.
+    /// Reads the cluster, and plans. Warnings about ports are printed unless `isQuiet`.
     mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
         let view = try client.read()
         var request = DeploymentRequest(project.name, [])
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
         let inputs = self.inputs(request.secrets, view)
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
-        let conversion =
-            try isQuiet ? reporting(session, convert) : project.convert(inputs, session)
+        let conversion = try reporting(session, convert)
+        show(conversion)
         request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
@@ -140,6 +148,15 @@ struct DeploymentDraft {
         }
         try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
         return plan
+    }
+
+    /// Each message is printed once. Notices wait for the images, on which some of them depend.
+    private mutating func show(_ conversion: ComposeConversion) {
+        let notices = images == nil ? [] : conversion.notices.map(\.description)
+        for line in conversion.warnings.map({ "warning: \($0)" }) + notices
+        where printed.insert(line).inserted {
+            session.note(line)
+        }
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {

@@ -23,9 +23,9 @@ struct ProjectClient {
         try session.mayRead(SystemKeys.assignments, "read project '\(name)'") ? nil : name
     }
 
-    func read() throws(CommandError) -> ClusterView {
+    func read(with more: [RecordKind] = []) throws(CommandError) -> ClusterView {
         let reader = ClusterReader(
-            kinds, optional: [.services, .volumes, .network, .health], in: try scope())
+            kinds, optional: [.services, .volumes, .network, .health] + more, in: try scope())
         return try session.read(reader, "read project '\(name)'").view
     }
 

@@ -1,6 +1,7 @@
 /// The decisions about the images that were pushed to the cluster; see proto/image.proto.
 ///
 /// - `ImageName` is an image's name, and `ImageRecords.find` the image that a unit gets for it.
+/// - PulledImages.swift has those that a machine has taken from a registry for a Compose project.
 /// - `BlobPlacement` says which machines have a blob, and which should have it.
 /// - `BlobKeeper` decides what one machine fetches, deletes and publishes.
 /// - `PushPlan` decides what a client sends, and when a push is complete.
@@ -70,15 +71,13 @@ extension ImageRecords {
             return StoredImage(key: key, content: image)
         }
         // A unit may also pin one platform of a list.
-        let prefix = name.imageKey("", in: namespace).name
-        let same = images.keys.filter { $0.namespace == namespace && $0.name.hasPrefix(prefix) }
-        for key in same.sorted() {
-            if let platform = images[key]!.platforms.first(where: { $0.manifest?.digest == digest })
-            {
-                return StoredImage(key: key, content: PushedImage(platforms: [platform]))
+        for image in images(of: name, in: namespace) {
+            if let platform = image.content.platforms.first(where: { $0.manifest?.digest == digest }
+            ) {
+                return StoredImage(key: image.key, content: PushedImage(platforms: [platform]))
             }
         }
-        return nil
+        return find(origin: name, in: namespace)
     }
 
     /// The image that podman or docker knows by this ID. They use the digest of its config or its own.

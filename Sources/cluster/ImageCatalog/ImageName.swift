@@ -64,8 +64,8 @@ package struct ImageName: Equatable, Sendable {
     package var tagged: String { "\(repository):\(tag)" }
 
     /// A reference for `Image=`. A short name gets "localhost/", so that it is never Docker Hub's.
-    package func reference(to digest: String) -> String {
-        (hasRegistry ? "" : "localhost/") + "\(repository)@\(digest)"
+    package func reference(to digest: String, withTag: Bool = false) -> String {
+        (hasRegistry ? "" : "localhost/") + "\(withTag ? tagged : repository)@\(digest)"
     }
 
     package func tagKey(in namespace: String) -> ImageKey { ImageKey(.tag, tagged, in: namespace) }

@@ -1,5 +1,6 @@
 package import Base
 package import ClusterModel
+internal import UnitFiles
 internal import Wire
 
 /// One pushed image, as lists and problems show it.
@@ -18,7 +19,13 @@ package struct ImageSummary: Equatable, Sendable {
     package var shortDigest: String { String(digest.prefix("sha256:".count + 12)) }
 
     /// What `martlet image remove` takes.
-    package var names: [String] { tags.isEmpty ? ["\(repository)@\(shortDigest)"] : tags }
+    package var names: [String] {
+        let known = tags + origins.map(ServiceImage.shortened)
+        return known.isEmpty ? ["\(repository)@\(shortDigest)"] : known
+    }
+
+    /// The names under which it was pulled from a registry.
+    package var origins: [String] { record.origins }
 
     package var json: JSON {
         let time = { (seconds: UInt64) in
@@ -28,7 +35,7 @@ package struct ImageSummary: Equatable, Sendable {
             "name": .string(repository), "namespace": .string(namespace), "tags": .strings(tags),
             "digest": .string(digest), "size": .count(size), "copies": .count(copies),
             "machines": .strings(machines), "units": .strings(units),
-            "build": .bool(record.isBuild),
+            "build": .bool(record.isBuild && origins.isEmpty), "origins": .strings(origins),
             "pushed": time(record.pushed), "unused_since": time(record.unusedSince),
         ])
     }

@@ -1,6 +1,6 @@
 internal import Base
 package import ClusterModel
-internal import UnitFiles
+package import UnitFiles
 package import Wire
 
 /// Which units need each pushed image, now or for a rollback.
@@ -27,7 +27,7 @@ package struct ImageUsage {
             else { continue }
             let file = UnitFile(text)
             for image in UnitImage.all(UnitSpec(file, of: name), file, text: text, of: name) {
-                let pin = view.imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
+                let pin = view.pin(of: image)
                 var wanted = ImageName(image.reference)
                 if wanted.digest == nil, let pin { wanted = ImageName(wanted.reference(to: pin)) }
                 if let found = records.find(wanted, in: String(name.namespace ?? "")) {
@@ -77,10 +77,11 @@ package struct ImageUsage {
     private func image(named name: ImageName, in namespace: String) throws(RequestError) -> ImageKey
     {
         let digest = name.digest ?? records.tags[name.tagKey(in: namespace)]
-        let prefix = name.imageKey(digest ?? "", in: namespace).name
-        let found = records.images.keys.filter {
-            $0.namespace == namespace && $0.name.hasPrefix(prefix)
-        }
+        let found = records.images(of: name, in: namespace).filter { image in
+            ([image.key.name] + image.content.origins).contains {
+                ImageName($0).digest?.hasPrefix(digest ?? "") == true
+            }
+        }.map(\.key)
         guard let digest, digest.count > "sha256:".count, let key = found.first else {
             throw .failed("there is no such image. Try 'martlet image list'")
         }
@@ -95,7 +96,9 @@ package struct ImageUsage {
         var operations: [Operation] = []
         for image in records.stored where operations.count < Limits.batch {
             var record = image.content
-            let isKept = units[image.key] != nil || (!record.isBuild && tags[image.key] != nil)
+            let isKept =
+                units[image.key] != nil || !record.pending.isEmpty
+                || (!record.isBuild && tags[image.key] != nil)
             if !isKept, record.unusedSince != 0, record.unusedSince <= now,
                 now - record.unusedSince >= Limits.unusedSeconds
             {
@@ -121,5 +124,12 @@ package struct ImageUsage {
                 result: .less, target: .mod, key: $0, rangeEnd: SystemKeys.end(of: $0),
                 number: revision + 1)
         }
+    }
+}
+
+extension ClusterView {
+    /// The digest that the first machine has found for this version of a unit.
+    package func pin(of image: UnitImage) -> String? {
+        imagePins[String(image.pinKey.drop { $0 != "/" }.dropFirst())]
     }
 }

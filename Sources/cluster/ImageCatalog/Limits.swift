@@ -10,6 +10,8 @@ package enum Limits {
     /// Bytes of a name without its tag, and of a tag.
     static let name = 200
     static let tag = 128
+    /// The registry's names that one image keeps.
+    static let origins = 32
 
     /// A copy may be missing for this long before it is replaced, as when a lease is renewed.
     static let repairDelay = Instant.Span.seconds(5)

@@ -111,6 +111,7 @@ package struct PushPlan {
     }
 
     /// Stores the image and its tags, unless the upload has expired. An image that an operator has pushed stays theirs.
+    /// A name with a digest is not a tag, but the registry's name for the image.
     package func commit(
         as names: [ImageName], in namespace: String, isBuild: Bool, beside records: ImageRecords,
         seconds: UInt64
@@ -118,11 +119,16 @@ package struct PushPlan {
         var writes: [ImageKey: [UInt8]] = [:]
         for name in names {
             let key = name.imageKey(image.root.digest, in: namespace)
+            let old = records.images[key] ?? PushedImage(isBuild: true)
+            let origins = old.origins + (name.digest == nil ? [] : [name.origin])
             let record = PushedImage(
                 index: image.index, platforms: image.platforms, pushed: seconds,
-                isBuild: isBuild && records.images[key]?.isBuild != false)
+                isBuild: isBuild && old.isBuild,
+                origins: Array(origins.withoutRepeats.suffix(Limits.origins)), pending: old.pending)
             writes[key] = record.encoded
-            writes[name.tagKey(in: namespace)] = Array(image.root.digest.utf8)
+            if name.digest == nil {
+                writes[name.tagKey(in: namespace)] = Array(image.root.digest.utf8)
+            }
         }
         let record = ImageKey(.upload, upload, in: namespace).key
         return TxnRequest(

@@ -20,10 +20,12 @@ extension ClusterView {
     private func lost(_ image: ImageSummary) -> Problem {
         let users = image.units.isEmpty ? "" : "; used by \(image.units.joined(separator: ", "))"
         let namespace = image.namespace.isEmpty ? "" : " --namespace \(image.namespace.shellWord)"
+        // Units pull such an image from its registry meanwhile.
+        let isPulled = image.tags.isEmpty && !image.origins.isEmpty
         return problem(
-            of: image, .imageLost, image.units.isEmpty ? .warning : .error,
+            of: image, .imageLost, image.units.isEmpty || isPulled ? .warning : .error,
             "has no complete copy on the machines that are online\(users)",
-            run: image.repository.hasPrefix(FileImage.repositoryPrefix)
+            run: isPulled || image.repository.hasPrefix(FileImage.repositoryPrefix)
                 ? "martlet compose up"
                 : "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
         )

@@ -28,8 +28,8 @@ package struct DeploymentPlan {
 
         private static func settings(_ text: String) -> [String: [String]] {
             Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }) {
-                $0.section == RelativeMount.section
-                    ? "Volume" : $0.section.hasPrefix("X-File") ? "File" : $0.key
+                [RelativeMount.section: "Volume", ServiceImage.section: "Image"][$0.section]
+                    ?? ($0.section.hasPrefix("X-File") ? "File" : $0.key)
             }.mapValues { $0.map { "\($0.section) \($0.value)" } }
         }
 

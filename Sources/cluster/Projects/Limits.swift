@@ -6,6 +6,10 @@ enum Limits {
     static let startedDependency = Instant.Span.seconds(10)
     /// The least time that an updated instance gets to pass its container's check.
     static let shortestCheck = Instant.Span.seconds(30)
+    /// The members, and the workers, that are asked for an image from a registry, and for one that
+    /// only a machine can have.
+    static let pullingMachines = 2
+    static let localImageMachines = 8
     /// Characters of a secret's name before its version.
     static let secretStem = 42
     /// The most instances without an assignment that one step of a deployment removes.

@@ -1,6 +1,7 @@
 /// The services of a Compose file, which are deployed and rolled back together (proto/project.proto).
 ///
 /// - `DeploymentPlan` compares the wanted services with the cluster, and begins a deployment.
+/// - `ProjectImages` says which image each service runs, and when it is pulled.
 /// - `ProjectSecrets` gives each value of a secret a name of its own, so that it can be rolled back.
 /// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
 ///   dependencies, and restores all of them if one does not become healthy.
@@ -15,7 +16,7 @@
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
-/// `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
+/// `ImageCatalog`, `Containers`, `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
 internal import Base
 package import ClusterModel
 internal import Records

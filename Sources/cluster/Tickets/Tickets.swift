@@ -29,6 +29,8 @@ package struct Ticket: Equatable, Sendable {
         /// A command beside a unit's main process, outside its container. The container's runtime
         /// usually runs as root, so the key lies among those of `shell`.
         case execOnHost(UnitName)
+        /// A pull of an image into this namespace. The key lies among those of the namespace's `exec`.
+        case pull(String)
 
         /// The parts of the key before the ID.
         fileprivate func keyParts(on machine: String) -> [String] {
@@ -37,6 +39,7 @@ package struct Ticket: Equatable, Sendable {
             case .exec(let unit): ["exec", unit.description, machine]
             case .shell: ["shell", machine]
             case .execOnHost(let unit): ["shell", machine, unit.description]
+            case .pull(let namespace): ["exec", "\(namespace):", machine]
             }
         }
     }
@@ -64,6 +67,8 @@ package struct Ticket: Equatable, Sendable {
         let found: Purpose? =
             switch (words[0], words.count) {
             case ("journal", 4): unit(words[1]).map(Purpose.journal)
+            case ("exec", 4) where words[1].hasSuffix(":"):
+                unit(words[1] + "image.service")?.namespace.map { .pull(String($0)) }
             case ("exec", 4): unit(words[1]).map(Purpose.exec)
             case ("shell", 3): .shell
             case ("shell", 4): unit(words[2]).map(Purpose.execOnHost)

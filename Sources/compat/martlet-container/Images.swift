@@ -17,22 +17,33 @@ enum Images {
 
     /// Prints the digest if the image came from its registry. A local copy serves when that fails.
     static func pull(_ image: String) throws(Failure) {
-        let reference = ImageReference(image)
+        guard try fetch(image, mayUseCopy: true), ImageReference(image).digest == nil else {
+            return
+        }
+        ThisProcess.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
+    }
+
+    /// Returns whether the image came from its registry.
+    static func fetch(_ image: String, mayUseCopy: Bool) throws(Failure) -> Bool {
         let local = try Podman.inspect("image", image)
-        let names = (local?["RepoTags"]?.items ?? []).compactMap(\.text)
-        let repository = reference.repository.hasPrefix("localhost/") ? "" : "localhost/"
-        let isOwn = names.contains(
-            "\(repository)\(reference.repository):\(reference.tag ?? "latest")")
-        if local != nil, reference.digest != nil || isOwn { return }
+        if local != nil, ImageReference(image).digest != nil || isOwn(image, local) { return false }
         // A failure here must not hide the pull's own.
         try? collect(isForced: false)
         do throws(Failure) {
             try PodmanPull(image).run()
         } catch {
-            if local == nil { throw error }
-            return
+            if local == nil || !mayUseCopy { throw error }
+            return false
         }
-        ThisProcess.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
+        return true
+    }
+
+    /// Whether podman has the image under a name without a registry. `local` is its inspection.
+    static func isOwn(_ image: String, _ local: JSON?) -> Bool {
+        let reference = ImageReference(image)
+        let names = (local?["RepoTags"]?.items ?? []).compactMap(\.text)
+        let repository = reference.repository.hasPrefix("localhost/") ? "" : "localhost/"
+        return names.contains("\(repository)\(reference.repository):\(reference.tag ?? "latest")")
     }
 
     private static var usedPercent: Int {

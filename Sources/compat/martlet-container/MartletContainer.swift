@@ -11,6 +11,7 @@ import UnitFiles
 enum MartletContainer {
     private static let usage = """
         usage: martlet-container pull IMAGE                 pull an image, and print its digest
+               martlet-container resolve POLICY IMAGE       pull an image, and describe it
                martlet-container gc [--force]               delete unused images if space is short
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
                martlet-container health CONTAINER FILE [PORT...]
@@ -68,6 +69,7 @@ enum MartletContainer {
     private static func helper(_ verb: String, _ words: [String]) throws(Failure) {
         switch (verb, words.count) {
         case ("pull", 1): try Images.pull(words[0])
+        case ("resolve", 2): try ImageResolution.run(words[0], words[1])
         case ("gc", _) where words.isEmpty || words == ["--force"]:
             try Images.collect(isForced: !words.isEmpty)
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()

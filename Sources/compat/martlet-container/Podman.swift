@@ -14,6 +14,15 @@ enum Podman {
         return done.code == 0 ? (try? JSON(parsing: Array(done.output.utf8)))?.items?.first : nil
     }
 
+    /// podman 5.4 ignores the HEALTHCHECK of an image with an OCI manifest, which is what Docker builds,
+    /// and no command of it prints the whole configuration. This is the file in its storage.
+    /// `storage` is ROOT/DRIVER.
+    static func configuration(ofImage id: String, below storage: String) -> JSON? {
+        let name = "=" + Base64.encode(Array("sha256:\(id)".utf8))
+        let text = ThisProcess.text(at: "\(storage)-images/\(id)/\(name)")
+        return text.flatMap { try? JSON(parsing: Array($0.utf8)) }
+    }
+
     static func list(_ words: [String]) throws(Failure) -> [JSON] {
         let output = try Subprocess.output(of: command(words + ["--format=json"]))
         guard let items = (try? JSON(parsing: Array(output.utf8)))?.items else {

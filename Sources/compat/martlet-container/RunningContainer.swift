@@ -25,17 +25,13 @@ struct RunningContainer {
         inspection["Config"]?["Healthcheck"] ?? imageConfiguration?["config"]?["Healthcheck"]
     }
 
-    /// podman 5.4 ignores the HEALTHCHECK of an image with an OCI manifest, which is what Docker builds,
-    /// and no command of it prints the whole configuration. This is the file in its storage.
     private var imageConfiguration: JSON? {
         // The directory is ROOT/DRIVER-containers/ID/userdata.
         let suffix = "-containers/\(id)/userdata"
         guard let folder = inspection["StaticDir"]?.text, folder.hasSuffix(suffix),
             let image = inspection["Image"]?.text
         else { return nil }
-        let name = "=" + Base64.encode(Array("sha256:\(image)".utf8))
-        let text = ThisProcess.text(at: "\(folder.dropLast(suffix.count))-images/\(image)/\(name)")
-        return text.flatMap { try? JSON(parsing: Array($0.utf8)) }
+        return Podman.configuration(ofImage: image, below: String(folder.dropLast(suffix.count)))
     }
 
     var isRunning: Bool { FileStamp(of: "/proc/\(process)") != nil }

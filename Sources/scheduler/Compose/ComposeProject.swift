@@ -11,6 +11,8 @@ package struct ComposeProject {
     package let inactiveServices: [String]
     /// The images to build before `convert`.
     package private(set) var builds: [ComposeBuild] = []
+    /// One for each service.
+    package private(set) var images: [ComposeImage] = []
     /// The secrets that the services use.
     package private(set) var secrets: [ComposeSecret] = []
     /// Those of reading the files. `convert` has its own.
@@ -55,6 +57,7 @@ package struct ComposeProject {
             root, profiles: files.profiles, named: request.services, loader)
         (active, inactiveServices) = (selection.active, selection.inactive)
         builds = try active.compactMap { try ComposeBuild($0, in: self, loader.messages) }
+        images = try active.map { try ComposeImage($0, in: self) }
         secrets = try usedSecrets()
         if let options = root["x-martlet"] {
             loader.messages.warn("'x-martlet' has an effect only in a service", at: options.place)
@@ -95,12 +98,6 @@ package struct ComposeProject {
 
     package func imageName(of build: ComposeBuild) -> String {
         build.image ?? "localhost/\(name)-\(build.service.lowercased())"
-    }
-
-    /// The `image` of each service that is not built.
-    package var pulledImages: [(service: String, name: String)] {
-        active.filter { service in !builds.contains { $0.service == service.name } }
-            .compactMap { service in service.node["image"]?.scalar.map { (service.name, $0) } }
     }
 
     /// Reads a secret's value. Nil for an external one.

@@ -6,7 +6,8 @@ enum ServiceKeys {
         dns_search entrypoint env_file environment expose extends extra_hosts gpus group_add
         healthcheck hostname image init ipc label_file labels links logging mem_limit
         mem_reservation memswap_limit network_mode networks oom_score_adj pid pids_limit platform
-        ports post_start pre_stop privileged profiles pull_policy read_only restart runtime scale
+        ports post_start pre_stop privileged profiles pull_policy pull_refresh_after read_only
+        restart runtime scale
         secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty
         ulimits user userns_mode uts volumes volumes_from working_dir x-martlet
         """.split(whereSeparator: \.isWhitespace).map(String.init)
@@ -25,7 +26,6 @@ enum ServiceKeys {
         (["domainname"], "give the whole name in 'hostname'"),
         (["external_links"], "a service of another project is reached as SERVICE.PROJECT"),
         (["mac_address"], "the cluster assigns addresses"),
-        (["pull_refresh_after"], "an image's digest stays until the service changes"),
         (["storage_opt"], "containers have no disk quota"),
     ]
 

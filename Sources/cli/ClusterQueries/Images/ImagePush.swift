@@ -86,9 +86,14 @@ package final class ImagePush {
         return try push(try tool().id(of: image), as: wanted, records)
     }
 
-    /// The paths that a local image declares as volumes. Some versions of docker fail if it has none.
-    package func volumes(ofLocal image: String) -> [String] {
-        (try? tool().volumes(of: image)) ?? []
+    /// Keeps an image that the local podman has pulled, and returns the digest by which units name it.
+    /// podman may know an image by several digests, so one that the cluster has a name for keeps that.
+    func keep(pulled id: String, as image: String, digest: String) throws(CommandError) -> String {
+        let (name, records) = (ImageName(image), try records())
+        let known = records.image(withID: id, named: name, in: namespace)?.origins.last
+        let digest = name.digest ?? known.flatMap { ImageName($0).digest } ?? digest
+        _ = try push(id, as: ImageName("\(name.tagged)@\(digest)"), records)
+        return digest
     }
 
     /// Pushes every image of an archive. The path "-" is standard input.

@@ -79,17 +79,6 @@ struct LocalTool {
         }
     }
 
-    /// The paths of the image's `VOLUME` instructions.
-    func volumes(of image: String) throws(CommandError) -> [String] {
-        let (words, config) =
-            kind == .buildah
-            ? (["inspect", "--type=image"], ".OCIv1.Config") : (["image", "inspect"], ".Config")
-        let format = "--format={{range $path, $_ := \(config).Volumes}}{{$path}}:{{end}}"
-        return try LocalProgram([kind.rawValue] + words + [format, "--", image], session)
-            .firstLine()
-            .split(separator: ":").map(String.init)
-    }
-
     func save(_ id: String) throws(CommandError) -> ImageArchive {
         let scratch = try ScratchFolder(session)
         defer { withExtendedLifetime(scratch) {} }

@@ -81,7 +81,7 @@ enum FamiliarCommands {
         (["compose config"], "Use 'martlet compose convert --model'"),
         (["compose ls"], "Use 'martlet ps'"),
         (
-            ["compose build", "compose pull", "compose push", "compose start"],
+            ["compose build", "compose push", "compose start"],
             "'martlet compose up' does that"
         ),
         (["compose restart"], "Use 'martlet unit restart PROJECT:SERVICE'"),
@@ -128,7 +128,6 @@ enum FamiliarCommands {
         case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
         case ("--since", "martlet compose logs"): "There is no time filter; use --tail"
         case ("--scale", "martlet compose up"): "Set 'scale' in the file"
-        case ("--pull", "martlet compose up"): "For a newer image, change its tag in the file"
         case ("--force-recreate", "martlet compose up"):
             "Use 'martlet unit restart PROJECT:SERVICE'"
         case ("--no-deps", "martlet compose up"): "Only dependencies that have changed are updated"

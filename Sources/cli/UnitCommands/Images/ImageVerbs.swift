@@ -41,6 +41,8 @@ package struct ImagePushVerb: Verb {
     package var source: String
     @Option(help: "The name and tag in the cluster. Default: those that the image has.")
     package var name: String?
+    /// The policy with which a machine pulls the image for `martlet compose`; see proto/image.proto.
+    @Option(help: .private) package var pull: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -52,6 +54,9 @@ package struct ImagePushVerb: Verb {
     }
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        if let pull {
+            return session.print(try MachinePull(pulling: source, policy: pull, session).json)
+        }
         let push = try ImagePush(session, in: session.namespace, collectsWhenUnused: false)
         let outcomes =
             isArchive
@@ -77,8 +82,8 @@ package struct ImageListVerb: Verb {
         entry(
             "list", "List the pushed images with their machines and units.",
             more: """
-                An image without a tag, or one that 'martlet compose' has built, is deleted when \
-                no unit has used it for an hour.
+                An image without a tag, or one that 'martlet compose' has built or pulled, is \
+                deleted when no unit has used it for an hour.
                 """, aliases: ["ls"])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -4,8 +4,8 @@ package import UnitFiles
 package struct ComposeConversion: Equatable, Sendable {
     /// What only the cluster knows.
     package struct Inputs: Equatable, Sendable {
-        /// The reference of each built or pushed image, by service. A build without one gets a local name.
-        package var images: [String: String]
+        /// By service. One that has none gets the name that its file or its build gives.
+        package var images: [String: ServiceImage]
         /// The stored name of each secret, by `ComposeSecret.name`. The default is that name.
         package var secrets: [String: String]
         /// The project's volumes in the cluster. A relative path that has become one of them stays a
@@ -19,7 +19,7 @@ package struct ComposeConversion: Equatable, Sendable {
         package var fileImages: [String: String] = [:]
 
         package init(
-            images: [String: String] = [:], secrets: [String: String] = [:],
+            images: [String: ServiceImage] = [:], secrets: [String: String] = [:],
             volumes: Set<UnitVolume> = [], latentVolumes: Set<UnitVolume> = []
         ) {
             (self.images, self.secrets) = (images, secrets)
@@ -98,8 +98,9 @@ struct ConversionContext {
     init(_ project: ComposeProject, _ inputs: ComposeConversion.Inputs) throws {
         (self.project, self.inputs) = (project, inputs)
         var mounts: [String: [Mount]] = [:]
+        let volumes = ImageVolumes(project: project, inputs: inputs, messages: messages)
         for service in project.active {
-            mounts[service.name] = try Mount.all(of: service, in: project, earlier: mounts)
+            mounts[service.name] = try Mount.all(of: service, in: project, volumes, earlier: mounts)
         }
         self.mounts = mounts
         bindMounts = try BindMounts(mounts, of: project, inputs, messages)

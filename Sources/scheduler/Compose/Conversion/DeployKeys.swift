@@ -240,7 +240,7 @@ extension ServiceConverter {
             words.append("healthy=\(UnitText.duration(milliseconds: span))")
         }
         let allowance =
-            try (watch ?? 0) + (node["healthcheck"]?["start_period"]?.milliseconds() ?? 0)
+            try (watch ?? 0) + (healthCheck["start_period"]?.milliseconds() ?? 0)
         if allowance > 120_000 {
             words.append("deadline=\(UnitText.duration(milliseconds: allowance + 300_000))")
         }

@@ -7,7 +7,7 @@ extension ServiceConverter {
         let isAwaited = project.active.contains {
             $0.dependencies.contains { $0.service == service.name && $0.condition == .healthy }
         }
-        let check = node["healthcheck"] ?? node.child("healthcheck", .null)
+        let check = healthCheck
         try check.allow([
             "test", "interval", "timeout", "retries", "start_period", "start_interval", "disable",
         ])
@@ -23,7 +23,9 @@ extension ServiceConverter {
         guard let origin = check["test"], !test.isEmpty else {
             ignore(
                 ["interval", "timeout", "retries", "start_period"], of: check,
-                "without 'test', the image's check applies as it is")
+                imageConfig == nil
+                    ? "without 'test', the image's check applies as it is"
+                    : "neither it nor the image has a test")
             return isAwaited || !check.isNull
         }
         add("Container", "HealthCmd", try healthCommand(test, origin), origin)
@@ -121,7 +123,7 @@ extension ServiceConverter {
         return project.active.contains { other in
             !other.isJob && other.node["image"]?.scalar == image
                 && context.mounts[other.name]?.contains {
-                    !$0.isReadOnly && !own.contains($0.source)
+                    !$0.isReadOnly && !$0.isFromImage && !own.contains($0.source)
                 } == true
         }
     }
@@ -156,12 +158,7 @@ extension ServiceConverter {
                     + "in 'x-martlet' to the one that serves '\(domain.rule)'",
                 at: domain.place)
         }
-        if numbers.isEmpty {
-            note(
-                "its domains lead to its port 80; for another, set 'port' in 'x-martlet'",
-                node["x-martlet"] ?? node)
-        }
-        return numbers.first ?? 80
+        return try numbers.first ?? exposedPort(for: domain)
     }
 
     /// Discovery cannot count a container's connections, so `Drain=` only lets the news spread. The

@@ -1,63 +1,55 @@
-internal import Containers
+internal import UnitFiles
 
-/// The `VOLUME` in which a well-known image keeps its data.
+/// Decides which `VOLUME`s of a service's image are kept.
 ///
-/// Docker keeps such a volume although the file does not name it, and many files rely on that. A unit's
-/// volumes must be known before any machine has pulled its image, so they cannot be read from there.
-enum ImageVolumes {
-    private static let paths = [
-        "cassandra": "/var/lib/cassandra", "clickhouse-server": "/var/lib/clickhouse",
-        "couchdb": "/opt/couchdb/data", "ghost": "/var/lib/ghost/content",
-        "jenkins": "/var/jenkins_home", "mariadb": "/var/lib/mysql", "minio": "/data",
-        "mongo": "/data/db", "mysql": "/var/lib/mysql", "neo4j": "/data",
-        "nextcloud": "/var/www/html", "prometheus": "/prometheus", "rabbitmq": "/var/lib/rabbitmq",
-        "registry": "/var/lib/registry", "wordpress": "/var/www/html",
+/// Docker keeps such a volume although the file does not name it, and many files rely on that. One that
+/// is not kept here is still a volume of podman, which ends with the container.
+struct ImageVolumes {
+    /// By the Filesystem Hierarchy Standard, a program must do without what is below these.
+    private static let temporary = [
+        "/tmp", "/var/tmp", "/run", "/var/run", "/var/lock", "/var/cache", "/dev", "/proc", "/sys",
     ]
-    /// Their images have the same names and other paths.
-    private static let repackagers = ["bitnami", "linuxserver"]
 
-    /// Nil if the service has none, or does not run its image's server.
-    static func path(of service: Service) -> String? {
-        guard !service.isJob, service.node["entrypoint"] == nil,
-            let path = path(in: ImageReference(service.node["image"]?.scalar ?? ""))
-        else { return nil }
-        return service.tmpfsPaths.contains { Path.overlap($0, path) } ? nil : path
+    let project: ComposeProject
+    let inputs: ComposeConversion.Inputs
+    let messages: Messages
+
+    /// The paths that get a volume besides the service's own mounts.
+    func paths(of service: Service, besides mounts: [Mount]) throws -> [String] {
+        guard !service.isJob, let image = inputs.images[service.name] else { return [] }
+        let (mounted, memory) = (mounts.map { Path.resolve($0.target) }, service.tmpfsPaths)
+        let open = Set(image.config.volumes.map { Path.resolve($0) }).sorted().filter { path in
+            path != "/" && !mounted.contains(path)
+                && !memory.contains { Path.contains(Path.resolve($0), path) }
+        }
+        guard open.count + mounts.count <= Limits.list else {
+            throw service.node.error(
+                "with the volumes of its image, the service has more than \(Limits.list) mounts")
+        }
+        return open.filter { isKept($0, of: service) }
     }
 
-    private static func path(in image: ImageReference) -> String? {
-        guard !repackagers.contains(where: { image.repository.contains($0) }) else { return nil }
-        // As in "17-alpine" and "2.19-pg16".
-        let version = (image.tag ?? "").split(separator: "pg").last ?? ""
-        let major = Int(version.prefix { $0.isNumber }) ?? .max
-        switch Path.name(image.repository) {
-        case "postgres", "postgis", "pgvector", "timescaledb":
-            return major < 18 ? "/var/lib/postgresql/data" : "/var/lib/postgresql"
-        case "influxdb": return major == 1 ? "/var/lib/influxdb" : "/var/lib/influxdb2"
-        case let name: return paths[name]
-        }
+    /// A volume that has data stays, whatever else has changed.
+    private func isKept(_ path: String, of service: Service) -> Bool {
+        let name = VolumeNames.anonymous(path, of: service, in: project) + "-1"
+        if inputs.volumes.contains(UnitVolume(.podman, name)) { return true }
+        guard !ImageVolumes.temporary.contains(where: { Path.contains($0, path) }),
+            !service.options.isOn("Ephemeral")
+        else { return false }
+        let isValid = (try? Mount.checked(path, service.node)) != nil
+        if isValid, service.replicas <= 1 || service.isGlobal { return true }
+        messages.warn(
+            "service '\(service.name)': the volume '\(path)' of its image is emptied at each restart, "
+                + (isValid
+                    ? "so that its replicas can run anywhere; add that path to 'volumes' to keep it"
+                    : "because that path cannot be mounted"),
+            at: service.node.place)
+        return false
     }
 }
 
 extension Service {
     fileprivate var tmpfsPaths: [String] {
         (node["tmpfs"].map { $0.list ?? [$0] } ?? []).compactMap { $0.scalar?.fields(":")[0] }
-    }
-}
-
-extension ComposeProject {
-    /// One for each `VOLUME` of a service's image at which the service mounts nothing.
-    package func warnings(aboutImageVolumes paths: [String], of name: String) -> [ComposeMessage] {
-        guard !paths.isEmpty, let service = active.first(where: { $0.name == name }),
-            !service.isJob,
-            let mounts = try? ConversionContext(self, ComposeConversion.Inputs()).mounts[name]
-        else { return [] }
-        let mounted = (mounts.map(\.target) + service.tmpfsPaths).map(Path.components)
-        let messages = Messages()
-        for path in paths where !mounted.contains(Path.components(path)) {
-            messages.warn(
-                "service '\(name)': its image has a volume at '\(path)', which is emptied at each "
-                    + "restart; add that path to 'volumes' to keep it", at: service.node.place)
-        }
-        return messages.warnings
     }
 }

@@ -19,11 +19,14 @@ struct Mount {
     var node: Node
     /// The top-level definition of a named volume.
     var definition: Node?
+    /// It is a `VOLUME` of the image, and not in the file.
+    var isFromImage = false
 
     /// `earlier` has the mounts of the services that `volumes_from` can name.
-    static func all(of service: Service, in project: ComposeProject, earlier: [String: [Mount]])
-        throws -> [Mount]
-    {
+    static func all(
+        of service: Service, in project: ComposeProject, _ imageVolumes: ImageVolumes,
+        earlier: [String: [Mount]]
+    ) throws -> [Mount] {
         var mounts = try service.node.items("volumes").map {
             try Mount($0, of: service, in: project)
         }
@@ -42,10 +45,11 @@ struct Mount {
                 throw entry.error("the service has more than \(Limits.list) mounts")
             }
         }
-        if let path = ImageVolumes.path(of: service), let image = service.node["image"],
-            !mounts.contains(where: { Path.components($0.target) == Path.components(path) })
-        {
-            mounts.append(try Mount(image.with(fields: ["target": path]), of: service, in: project))
+        for path in try imageVolumes.paths(of: service, besides: mounts) {
+            let node = (service.node["image"] ?? service.node).with(fields: ["target": path])
+            var mount = try Mount(node, of: service, in: project)
+            mount.isFromImage = true
+            mounts.append(mount)
         }
         return mounts.sorted { $0.target < $1.target }
     }

@@ -232,7 +232,7 @@ extension ServiceConverter {
             add("Container", "HostName", hostName, node)
         }
         let check =
-            node["healthcheck"]?["test"]?.list?.compactMap(\.scalar).joined(separator: " ") ?? ""
+            healthCheck["test"]?.list?.compactMap(\.scalar).joined(separator: " ") ?? ""
         let names = try ([service.label] + aliases().map(\.name)).filter {
             $0 != hostName && (isSingle || check.contains($0))
         }

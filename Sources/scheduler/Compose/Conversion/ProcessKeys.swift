@@ -1,50 +1,8 @@
 internal import Base
-internal import Containers
 internal import UnitFiles
 
-/// The image, the command, the environment and the privileges.
+/// The command, the environment and the privileges.
 extension ServiceConverter {
-    func convertImage() throws {
-        let written = try node["image"]?.text()
-        let isSame = { (name: String) in
-            written.map { ServiceConverter.tagged($0) == ServiceConverter.tagged(name) } == true
-        }
-        // A service may run the image that another one builds.
-        let build =
-            project.builds.first { $0.service == service.name }
-            ?? project.builds.first { isSame($0.image ?? "\(project.dockerName)-\($0.service)") }
-        let built =
-            build.map { context.inputs.images[$0.service] ?? project.imageName(of: $0) }
-            ?? context.inputs.images[service.name]
-        guard let image = built ?? written else {
-            throw fail("it needs 'image' or 'build'", at: node.place)
-        }
-        let origin = node["image"] ?? node
-        guard image.isWord(with: "._-/:@[]"), !image.hasSuffix(":") else {
-            throw fail(
-                "invalid image '\(image)': expected [REGISTRY/]NAME[:TAG]; is a variable not set?",
-                at: origin.place)
-        }
-        // Quadlet would take these endings for the names of its own files.
-        let needsTag = [".image", ".build"].contains(where: image.hasSuffix)
-        add("Container", "Image", needsTag ? ServiceConverter.tagged(image) : image, origin)
-        if build == nil {
-            ignore(["platform"], of: node, "each machine pulls the image for its own architecture")
-        }
-        switch try node["pull_policy"]?.text() {
-        case nil, "missing", "if_not_present", "build": break
-        case "never": if built == nil { add("Container", "Pull", "never", origin) }
-        default:
-            ignore(["pull_policy"], of: node, "an image's digest stays until the service changes")
-        }
-    }
-
-    private static func tagged(_ image: String) -> String {
-        let reference = ImageReference(image)
-        return reference.tag == nil && reference.digest == nil
-            ? reference.full + ":latest" : reference.full
-    }
-
     func convertProcess() throws {
         if let entrypoint = node["entrypoint"] {
             let words = try entrypoint.items().map { try $0.text() }

@@ -21,7 +21,8 @@ extension ServiceConverter {
             case .anonymous(let name):
                 let whole = name + (service.replicas > 1 && !service.isGlobal ? "-%i" : "-1")
                 note(
-                    "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'",
+                    "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'"
+                        + (mount.isFromImage ? ", because its image has a VOLUME there" : ""),
                     mount.node)
                 try addVolume(whole, mount)
             case .local(let path, let name): try convert(mount, local: path, name: name)

@@ -103,7 +103,12 @@ extension Agent {
         switch event {
         case .pulled(let unit, let digest): pulled(digest, for: unit, at: now)
         case .pullFailed(let unit, let reason):
-            guard case .pulling(let image, _)? = jobs.pending[unit]?.pull?.step else { return }
+            guard let pull = jobs.pending[unit]?.pull, case .pulling(let image, _) = pull.step
+            else { return }
+            // The cluster's copy that this machine ran before is gone, but the registry may have it.
+            if image != pull.image.reference, ImageReference(pull.image.reference).digest != nil {
+                return download(pull.image.reference, for: unit, pins: false)
+            }
             failStart(unit, "cannot pull '\(image)': \(reason)", at: now)
         case .explained(let unit, let cause):
             reconciler.explain(unit, cause)
@@ -118,8 +123,8 @@ extension Agent {
             return beginPull(pull.images, from: pull.index + 1, for: unit, at: now)
         }
         let reference = ImageReference(image)
-        guard let digest, reference.digest == nil else { return save(image, pull, for: unit) }
-        // podman knows a pushed image only by its digest.
+        guard let digest, digest != reference.digest else { return save(image, pull, for: unit) }
+        // podman knows an image from the cluster only by the digest that it has there.
         guard pins else { return save(reference.pinned(to: digest), pull, for: unit) }
         let key = SystemKeys.key(pull.image.pinKey)
         let request = TxnRequest(

@@ -261,6 +261,18 @@ final class MachineServer {
             runner.run(callTicket, beside: unit, .enteringContainer, ticket.id, session, window)
         case .execOnHost(let unit):
             runner.run(callTicket, beside: unit, .onHost, ticket.id, session, window)
+        case .pull(let namespace):
+            guard callTicket.arguments.count == 2 else {
+                return session.fail(.invalidArgument, "a pull needs a policy and an image")
+            }
+            // Without HOME, the CLI reads the machine's config file and not one of root's own.
+            let command = [
+                "env", "-u", "HOME", "MARTLET_BUILDER=podman", "martlet", "image", "push",
+                "--namespace=\(namespace)", "--pull=\(callTicket.arguments[0])", "--",
+                callTicket.arguments[1],
+            ]
+            runner.run(
+                CallTicket(arguments: command), beside: nil, .onHost, ticket.id, session, nil)
         case .shell:
             // The target has no unit, so there is no container to enter.
             runner.run(callTicket, beside: nil, .enteringContainer, ticket.id, session, window)
@@ -303,6 +315,7 @@ extension Ticket {
         case .journal(let unit): "logs of '\(unit)'"
         case .exec(let unit): "exec in '\(unit)'"
         case .execOnHost(let unit): "exec on the host in '\(unit)'"
+        case .pull(let namespace): "pull for '\(namespace)'"
         case .shell: "shell on the machine"
         }
     }

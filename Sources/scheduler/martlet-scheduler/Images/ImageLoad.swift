@@ -18,9 +18,9 @@ final class ImageLoad {
     private var stage: String?
 
     #if arch(arm64)
-        private static let architecture = "arm64"
+        static let architecture = "arm64"
     #else
-        private static let architecture = "amd64"
+        static let architecture = "amd64"
     #endif
 
     /// Afterwards podman knows the image by the repository of `reference` and the image's digest.

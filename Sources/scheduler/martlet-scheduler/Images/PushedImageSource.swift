@@ -37,6 +37,9 @@ final class PushedImageSource {
         let (name, namespace) = (ImageName(image), String((try? UnitName(unit))?.namespace ?? ""))
         let use = { [self] (records: ImageRecords) in
             guard let found = records.find(name, in: namespace) else { return then(.notPushed) }
+            guard [nil, found.content.root.digest].contains(name.digest) else {
+                return load(pulled: found.content, as: ImageReference(image), podman, then)
+            }
             load(found.content, as: ImageReference(image), podman, then)
         }
         let isKnown = name.digest != nil && store.keeper.records.find(name, in: namespace) != nil
@@ -52,6 +55,24 @@ final class PushedImageSource {
                     || FileStamp(of: "\(savedImages)/\(unit)") != nil
                 if isSafe { return use(store.keeper.records) }
                 then(.failed("cannot ask the store for pushed images: \(failure.message)"))
+            }
+        }
+    }
+
+    /// The reference has the registry's digest. podman's copy from there serves first, and the registry
+    /// serves if the cluster cannot.
+    private func load(
+        pulled image: PushedImage, as reference: ImageReference,
+        _ podman: @escaping ImageLoad.Podman, _ then: @escaping (Outcome) -> Void
+    ) {
+        let digest = reference.digest ?? ""
+        podman(["image", "exists", reference.pinned(to: digest)]) { [self] exists in
+            guard exists.status != 0 else { return then(.loaded(digest: digest)) }
+            guard !store.isLoaded || store.keeper.records.hasCopy(of: image) else {
+                return then(.notPushed)
+            }
+            load(image, as: reference, podman) { outcome in
+                if case .failed = outcome { then(.notPushed) } else { then(outcome) }
             }
         }
     }

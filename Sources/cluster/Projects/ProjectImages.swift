@@ -1,0 +1,231 @@
+package import Base
+package import ClusterModel
+internal import Containers
+internal import ImageCatalog
+package import UnitFiles
+package import Wire
+
+/// When an image is taken from its registry: Compose's `pull_policy`.
+package enum PullPolicy: Hashable, Sendable {
+    case never
+    case missing
+    case always
+    case every(seconds: UInt64)
+}
+
+/// Decides which image each service of a project runs.
+///
+/// A service keeps its digest until its `image` changes, another image is pushed under that name, or
+/// the user pulls.
+package struct ProjectImages {
+    /// What a machine is asked to do.
+    package struct Pull: Hashable, Sendable {
+        package let reference: String
+        /// With `missing`, the machine's own copy serves if the registry fails.
+        package let policy: PullPolicy
+    }
+
+    package enum Source: Equatable {
+        case deployed(ServiceImage)
+        /// The cluster has the image, and its config is to be read.
+        case cluster(reference: String, PushedImage)
+        /// `otherwise` serves if the pull fails.
+        case machine(Pull, otherwise: ServiceImage?)
+    }
+
+    private let project: String
+    private let view: ClusterView
+    /// The files that the project's services have or are about to get, in the order of the record.
+    private let units: [(service: String, unit: UnitName, text: String)]
+    private let deployed: [(service: String, image: ServiceImage)]
+
+    private var records: ImageRecords { view.pushedImages }
+
+    /// What the view must have besides the project.
+    package static let kinds: [RecordKind] = [.pushedImages, .imagePins]
+
+    package init(of project: String, _ view: ClusterView) {
+        (self.project, self.view) = (project, view)
+        let record = view.projects[project] ?? ProjectRecord()
+        units = record.services.compactMap { service in
+            let change = record.isActive ? view.projectUnits[service.unit] : nil
+            let planned = change.map { (record.phase == .deploying ? $0.wanted : $0.before)?.text }
+            guard let text = planned ?? view.desiredStates[service.unit]?.text,
+                let unit = UnitName(exactly: service.unit)
+            else { return nil }
+            return (service.name, unit, text)
+        }
+        deployed = units.compactMap { unit in
+            ServiceImage(UnitFile(unit.text)).map { (unit.service, $0) }
+        }
+    }
+
+    /// `name` is the service's `image`, and `now` counts from 1970.
+    package func source(of service: String, _ name: String, _ policy: PullPolicy, at now: Instant)
+        -> Source
+    {
+        let wanted = ImageName(name)
+        if wanted.digest == nil, let image = records.find(wanted, in: project),
+            records.hasCopy(of: image.content)
+        {
+            let reference = wanted.reference(to: image.content.root.digest, withTag: true)
+            return source(of: name, reference, image.content)
+        }
+        let current = current(of: service, name)
+        if wanted.digest == nil, isDue(policy, current, at: now) {
+            let pull = Pull(reference: name, policy: .always)
+            // A refresh that the file asks for from time to time can wait for the registry.
+            return .machine(pull, otherwise: policy == .always ? nil : current)
+        }
+        let policy: PullPolicy = policy == .never ? .never : .missing
+        if let digest = records.pending(wanted, in: project) {
+            return source(of: name, ProjectImages.pinned(name, to: digest), policy)
+        }
+        guard let current else {
+            let earlier = earlierDigest(of: service, name)
+            return source(
+                of: name, earlier.map { ProjectImages.pinned(name, to: $0) } ?? name, policy)
+        }
+        return isKept(current)
+            ? .deployed(current)
+            : .machine(Pull(reference: current.reference, policy: policy), otherwise: current)
+    }
+
+    /// The source of an image that has just been built and pushed. `reference` has its digest.
+    package func source(ofBuilt name: String, _ reference: String) -> Source? {
+        records.find(ImageName(reference), in: project).map {
+            let tagged = ImageName(name).reference(to: $0.content.root.digest, withTag: true)
+            return source(of: name, tagged, $0.content)
+        }
+    }
+
+    /// Whether a deployment without a pull would take this image.
+    package func isNext(_ image: ServiceImage) -> Bool {
+        let (name, pinned) = (ImageName(image.name ?? ""), ImageName(image.reference))
+        return pinned.digest == nil || name.digest != nil || records.find(name, in: project) != nil
+            || records.pending(name, in: project) == pinned.digest
+    }
+
+    /// Stands in for an image that has not been looked at. The service keeps the volumes that it has.
+    package func guess(for service: String, _ name: String) -> ServiceImage {
+        if let current = current(of: service, name) { return current }
+        let mounts = units.filter { $0.service == service }.flatMap { UnitFile($0.text).settings }
+            .filter { $0.key == "Volume" && $0.value.hasPrefix("\(project)..") }
+        let paths = mounts.compactMap { $0.value.split(separator: ":").dropFirst().first }
+        return ServiceImage(
+            nil, reference: name, config: ImageConfig(volumes: paths.map(String.init)))
+    }
+
+    /// The name as it was written, with a digest in place of any other.
+    package static func pinned(_ name: String, to digest: String) -> String {
+        "\(name.prefix { $0 != "@" })@\(digest)"
+    }
+
+    /// The machines to ask for a pull, in order. Only a member can keep the image in the cluster, but
+    /// it may be that only the service's own machine still has it, or that only workers have credentials.
+    package func machines(toPull pull: Pull, for services: [String], members: Set<String>)
+        -> [String]
+    {
+        let able = view.machines.filter(\.value.takesContainerCalls).keys.sorted()
+        let members = members.union(records.inventories.keys.filter { !$0.isWorker }.map(\.machine))
+        let own = (view.projects[project]?.services ?? []).filter { services.contains($0.name) }
+            .flatMap(view.machines(of:)).filter(able.contains)
+        let isLocal = pull.policy == .never || pull.reference.hasPrefix("localhost/")
+        let count = isLocal ? Limits.localImageMachines : Limits.pullingMachines
+        let first = Array((own + able).withoutRepeats.filter(members.contains).prefix(count))
+        let others = able.filter { !members.contains($0) }
+        return (first + Array(own.prefix(count)) + Array(others.prefix(count))).withoutRepeats
+    }
+
+    /// Makes the pulled images wait for the next deployment. With that, a database does not get another
+    /// version on its old volume after `martlet compose down`.
+    package var retention: TxnRequest? {
+        guard !view.volumeEntries(ofProject: project).isEmpty else { return nil }
+        let names = deployed.map { ImageName($0.image.reference) }.filter {
+            $0.digest != nil && records.pending(ImageName($0.tagged), in: project) == nil
+        }
+        return records.settingPending(names, in: project)
+    }
+
+    /// Whether an image waits for a deployment.
+    package var hasPending: Bool { release != nil }
+
+    /// Lets the cluster collect the images that wait for a deployment.
+    package var release: TxnRequest? {
+        let waiting = records.stored.flatMap(\.content.pending).map { ImageName($0) }
+        return records.settingPending([], removing: waiting, in: project)
+    }
+
+    // MARK: What is deployed
+
+    /// Services that name one image get one digest, unless they already differ.
+    private func current(of service: String, _ name: String) -> ServiceImage? {
+        let wanted = ImageName(name)
+        let same = deployed.filter { $0.image.name.map { ImageName($0) } == wanted }
+        if let own = same.first(where: { $0.service == service }) { return own.image }
+        return earlierDigest(of: service, name) == nil ? same.first?.image : nil
+    }
+
+    /// No registry is asked for a digest that the cluster has.
+    private func source(of name: String, _ reference: String, _ policy: PullPolicy) -> Source {
+        guard let image = record(of: reference), records.hasCopy(of: image) else {
+            return .machine(Pull(reference: reference, policy: policy), otherwise: nil)
+        }
+        return source(of: name, reference, image)
+    }
+
+    private func source(of name: String, _ reference: String, _ image: PushedImage) -> Source {
+        guard let known = deployed.first(where: { $0.image.reference == reference })?.image else {
+            return .cluster(reference: reference, image)
+        }
+        return .deployed(ServiceImage(name, reference: reference, config: known.config))
+    }
+
+    /// A unit without `[X-Image]` has its digest in the store.
+    private func earlierDigest(of service: String, _ name: String) -> String? {
+        for (owner, unit, text) in units where owner == service {
+            guard let image = UnitImage(UnitSpec(text, of: unit), text: text, of: unit),
+                ImageName(image.reference) == ImageName(name), let pin = view.pin(of: image),
+                ImageReference.isDigest(pin)
+            else { continue }
+            return pin
+        }
+        return nil
+    }
+
+    private func record(of reference: String) -> PushedImage? {
+        let name = ImageName(reference)
+        return name.digest == nil ? nil : records.find(name, in: project)?.content
+    }
+
+    /// No registry has a pushed image, so only its owner can bring it back.
+    private func isKept(_ image: ServiceImage) -> Bool {
+        let name = ImageReference(image.reference)
+        return name.digest != nil && name.repository.hasPrefix("localhost/")
+            || record(of: image.reference).map(records.hasCopy) == true
+    }
+
+    private func isDue(_ policy: PullPolicy, _ current: ServiceImage?, at now: Instant) -> Bool {
+        guard case .every(let seconds) = policy, let current else { return policy == .always }
+        let (pulled, time) = (
+            record(of: current.reference)?.pushed ?? 0, now.nanoseconds / 1_000_000_000
+        )
+        return time >= pulled && time - pulled >= seconds
+    }
+}
+
+extension DeploymentPlan.Entry {
+    /// The value of `Image=` before and after the deployment; nil if it stays, or the unit is removed.
+    package var imageChange: (old: String?, new: String)? {
+        let images = [stored, wanted].map { UnitFile($0?.text ?? "").value("Container", "Image") }
+        guard action != nil, let new = images[1], new != images[0] else { return nil }
+        return (images[0], new)
+    }
+
+    /// `changes` for people, with each new digest. A unit that replaces another has only its image.
+    package func details(_ isRenamed: Bool) -> [String] {
+        guard let (old, new) = imageChange else { return isRenamed ? [] : changes }
+        let from = old.map { ServiceImage.shortened($0) + " to " } ?? ""
+        return changes.filter { $0 != "Image" } + ["Image \(from)\(ServiceImage.shortened(new))"]
+    }
+}

@@ -1,0 +1,184 @@
+import Base
+import ClusterModel
+import ImageCatalog
+import Testing
+import UnitFiles
+import Wire
+
+@testable import Projects
+
+@Suite struct ImageTests {
+    private typealias Pull = ProjectImages.Pull
+
+    private var cluster = TestCluster()
+    private var images: ProjectImages { ProjectImages(of: "shop", cluster.view) }
+
+    /// The registry's digest of an image.
+    private static func digest(_ number: UInt8) -> String {
+        "sha256:" + Hex.text(Array(repeating: 100 + number, count: 32))
+    }
+
+    private static func image(_ number: UInt8, _ name: String = "db:1") -> ServiceImage {
+        ServiceImage(name, reference: "\(name)@\(digest(number))", config: ImageConfig(volumes: []))
+    }
+
+    private func service(
+        _ name: String, _ image: ServiceImage, _ behaviour: String = "ok 0", more: String = ""
+    ) -> DeploymentRequest.Service {
+        let section = image.settings.map { "\($0)=\($1)\n" }.joined()
+        return TestCluster.service(
+            name, behaviour, "Image=\(image.reference)\n\(more)\n[X-Image]\n\(section)")
+    }
+
+    private mutating func perform(_ request: TxnRequest?) {
+        for operation in request?.success ?? [] {
+            guard case .put(let put)? = operation.operation else {
+                cluster.put(operation.key, nil)
+                continue
+            }
+            cluster.put(put.key, put.value)
+        }
+    }
+
+    /// Puts an image into the cluster as a pull does, or as a push does.
+    @discardableResult
+    private mutating func keep(_ number: UInt8, isPushed: Bool = false) throws -> PushedImage {
+        let blob = ImageBlob(sha256: Array(repeating: number, count: 32), size: 1)
+        let (image, records) = (
+            PushedImage(platforms: [ImagePlatform(manifest: blob)]), cluster.view.pushedImages
+        )
+        let name = ImageName(isPushed ? "db:1" : Self.image(number).reference)
+        perform(
+            try PushPlan(image, upload: "u", beside: records).commit(
+                as: [name], in: "shop", isBuild: !isPushed, beside: records, seconds: 1))
+        let all = cluster.view.pushedImages.namedBlobs.keys.flatMap { $0 }
+        cluster.put(BlobHolder("m1", isWorker: false).key, BlobInventory(blobs: all).encoded)
+        return try #require(cluster.view.pushedImages.find(name, in: "shop")).content
+    }
+
+    private mutating func pull(_ number: UInt8) throws {
+        try keep(number)
+        let name = ImageName(Self.image(number).reference)
+        perform(cluster.view.pushedImages.settingPending([name], in: "shop"))
+    }
+
+    private mutating func deploy(more: String = "") throws {
+        try keep(1)
+        try cluster.deploy([service("db", Self.image(1), more: more)])
+    }
+
+    private func source(
+        _ service: String = "db", _ name: String = "db:1", _ policy: PullPolicy = .missing,
+        at seconds: UInt64 = 2
+    ) -> ProjectImages.Source {
+        images.source(of: service, name, policy, at: .zero + .seconds(seconds))
+    }
+
+    private var reference: String? {
+        switch source() {
+        case .deployed(let image): image.reference
+        case .cluster(let reference, _): reference
+        case .machine: nil
+        }
+    }
+
+    private mutating func collect() {
+        for seconds: UInt64 in [10, 10_000] {
+            perform(ImageUsage(cluster.view).collection(at: seconds, after: 0))
+        }
+    }
+
+    @Test mutating func aServiceKeepsItsDigestUntilItsImageChanges() throws {
+        #expect(source() == .machine(Pull(reference: "db:1", policy: .missing), otherwise: nil))
+        try deploy()
+        try keep(2)
+        collect()
+        #expect(cluster.view.pushedImages.images.count == 1)
+        #expect(source() == .deployed(Self.image(1)))
+        #expect(source("new", "docker.io/library/db:1") == .deployed(Self.image(1)))
+        #expect(
+            source("db", "db:2")
+                == .machine(Pull(reference: "db:2", policy: .missing), otherwise: nil))
+    }
+
+    @Test mutating func aPolicyPullsAgain() throws {
+        try deploy()
+        let pull = Pull(reference: "db:1", policy: .always)
+        #expect(source("db", "db:1", .always) == .machine(pull, otherwise: nil))
+        #expect(source("db", "db:1", .every(seconds: 60), at: 60) == .deployed(Self.image(1)))
+        #expect(
+            source("db", "db:1", .every(seconds: 60), at: 61)
+                == .machine(pull, otherwise: Self.image(1)))
+    }
+
+    @Test mutating func theLastPullWaitsForTheNextDeployment() throws {
+        try deploy()
+        try pull(2)
+        try pull(3)
+        collect()
+        #expect(cluster.view.pushedImages.images.count == 2 && reference == Self.image(3).reference)
+        #expect(images.isNext(Self.image(3)) && !images.isNext(Self.image(2)))
+    }
+
+    @Test mutating func afterARollbackTheOldDigestStays() throws {
+        try deploy()
+        try keep(2)
+        let plan = try cluster.up([service("db", Self.image(2), "crash")])
+        #expect(plan.entries.first?.imageChange?.old == Self.image(1).reference)
+        #expect(plan.entries.first?.changes == ["Exec", "Image"])
+        #expect(reference == Self.image(2).reference)
+        for _ in 0..<100 where cluster.record?.phase == .deploying { cluster.run(seconds: 1) }
+        #expect(cluster.record?.phase == .rollingBack && reference == Self.image(1).reference)
+        cluster.settle()
+        #expect(reference == Self.image(1).reference)
+    }
+
+    @Test mutating func aPushReplacesTheDigestAndIsNeverPulled() throws {
+        try deploy()
+        let pushed = try keep(2, isPushed: true)
+        let expected = "localhost/db:1@\(pushed.root.digest)"
+        #expect(source("db", "db:1", .always) == .cluster(reference: expected, pushed))
+    }
+
+    @Test mutating func anImageThatTheClusterHasLostIsPulledByItsDigest() throws {
+        try deploy()
+        cluster.put(BlobHolder("m1", isWorker: false).key, nil)
+        let pull = Pull(reference: Self.image(1).reference, policy: .missing)
+        #expect(source() == .machine(pull, otherwise: Self.image(1)))
+    }
+
+    @Test mutating func aProjectWithVolumesKeepsItsDigestsWhileItIsDown() throws {
+        try deploy(more: "Volume=shop_data:/data")
+        perform(images.retention)
+        try cluster.down()
+        cluster.settle()
+        collect()
+        #expect(reference == Self.image(1).reference)
+        perform(images.release)
+        collect()
+        #expect(reference == nil && cluster.view.pushedImages.images.isEmpty)
+    }
+
+    @Test mutating func aUnitOfAnEarlierReleaseKeepsItsDigestAndItsVolumes() throws {
+        let old = TestCluster.service("db", "ok 0", "Image=db:1\nVolume=shop..db.data-1:/data")
+        try cluster.deploy([old])
+        let image = try #require(
+            UnitImage(UnitSpec(old.text, of: old.unit), text: old.text, of: old.unit))
+        cluster.put(SystemKeys.key(image.pinKey), Array(Self.digest(1).utf8))
+        let pull = Pull(reference: Self.image(1).reference, policy: .missing)
+        #expect(source() == .machine(pull, otherwise: nil))
+        #expect(images.guess(for: "db", "db:2").config.volumes == ["/data"])
+    }
+
+    @Test mutating func membersAreAskedFirst() throws {
+        for name in ["a", "b", "c", "m2", "m3", "m4"] {
+            cluster.put(
+                SystemKeys.machines + Array(name.utf8),
+                MachineRecord(takesContainerCalls: true).encoded)
+        }
+        let machines = images.machines(
+            toPull: Pull(reference: "db:1", policy: .missing), for: ["db"],
+            members: ["m1", "m2", "m3", "m4"])
+        #expect(machines == ["m2", "m3", "a", "b"])
+    }
+}

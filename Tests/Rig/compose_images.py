@@ -1,0 +1,110 @@
+"""`martlet compose up` knows the images that it deploys, and the cluster keeps them."""
+
+import json
+import shutil
+
+from clusters import TWO_WITH_REGISTRY
+from container_images import REGISTRY, push
+from image_nodes import main, node, slow, until
+from nodes import rig_folder
+from releases import FOLDER, martlet, query
+
+SERVE = ["sh", "-c", "trap exit TERM; httpd -p 3000 -h /app; sleep 999 & wait"]
+
+
+def cleanup():
+    for name in ("n1", "n2"):
+        node(name, "podman", "volume", "prune", "--force")
+
+
+def compose(project, services, *words, code=0):
+    file = FOLDER / f"{project}.yaml"
+    file.write_text(json.dumps({"name": project, "services": services}))
+    return martlet("compose", "-f", file, *words, code=code)
+
+
+def version(project, service):
+    return martlet("compose", "-p", project, "exec", service, "cat", "/app/version").stdout
+
+
+def machine(project):
+    return query("compose", "ps", "-p", project)["services"][0]["machines"][0]
+
+
+def delete_from_registry(repository):
+    (folder,) = (rig_folder() / "registry").glob(f"**/repositories/{repository}")
+    shutil.rmtree(folder)
+
+
+def checked(test):
+    return {"Test": ["CMD", test], "Interval": 10**9, "Retries": 1}
+
+
+def test_a_digest_stays_until_the_user_pulls():
+    settings = {"Cmd": SERVE, "Volumes": {"/data": {}, "/tmp": {}}, "Healthcheck": checked("true")}
+    first = push("moving:latest", "first", **settings)
+    services = {"db": {"image": f"{REGISTRY}/moving:latest", "environment": {"LOG": "info"}}}
+    done = compose("tag", services, "up")
+    assert "'/data' is kept in the volume" in done.stderr and "'/tmp'" not in done.stderr, done
+    assert "does not keep" not in done.stderr and first[:19] in done.stdout, done
+    compose("tag", services, "exec", "db", "sh", "-c", "echo row >/data/rows")
+
+    second = push("moving:latest", "second", **settings)
+    services["db"]["environment"]["LOG"] = "debug"
+    assert "Image" not in compose("tag", services, "up").stdout
+    assert f"moving:latest@{first[:19]}" in compose("tag", services, "ps").stdout
+    assert second[:19] in compose("tag", services, "pull").stdout
+    assert version("tag", "db") == "first"
+
+    delete_from_registry("moving")
+    assert second[:19] in compose("tag", services, "up").stdout
+    assert version("tag", "db") == "second"
+    assert compose("tag", services, "exec", "db", "cat", "/data/rows").stdout == "row\n"
+    assert "the image does not exist" in compose("tag", services, "pull", code=1).stderr
+    compose("tag", services, "down", "--volumes", "--yes")
+
+
+def test_a_machine_gets_an_image_that_the_registry_has_deleted():
+    push("deleted:1", "kept", Cmd=SERVE)
+    place = {"constraints": ["node.hostname == n2"]}
+    services = {"web": {"image": f"{REGISTRY}/deleted:1", "deploy": {"placement": place}}}
+    compose("kept", services, "pull")
+    delete_from_registry("deleted")
+    compose("kept", services, "up")
+    assert (machine("kept"), version("kept", "web")) == ("n2", "kept")
+    (row,) = [row for row in query("image", "list") if row["name"].endswith("/deleted")]
+    assert row["copies"] == 2 and row["units"] == ["kept:web@.service"], row
+    compose("kept", services, "down")
+
+
+@slow
+def test_a_pulled_image_that_fails_its_own_check_is_rolled_back():
+    settings = {"Cmd": SERVE, "ExposedPorts": {"3000/tcp": {}}}
+    push("checked:1", "good", Healthcheck=checked("true"), **settings)
+    services = {"web": {"image": f"{REGISTRY}/checked:1", "x-martlet": {"domains": ["checked.test"]}}}
+    assert "port 3000, which its image exposes" in compose("checked", services, "up").stderr
+    push("checked:1", "bad", Healthcheck=checked("false"), **settings)
+    assert "back at its previous version" in compose("checked", services, "up", "--pull", "always", code=1).stderr
+    assert "nothing to change" in compose("checked", services, "up").stdout
+    assert version("checked", "web") == "good"
+    compose("checked", services, "down")
+
+
+@slow
+def test_a_database_keeps_its_digest_while_its_project_is_down():
+    settings = {"Cmd": SERVE, "Volumes": {"/data": {}}}
+    push("database:1", "old", **settings)
+    services = {"db": {"image": f"{REGISTRY}/database:1"}}
+    compose("paused", services, "up")
+    compose("paused", services, "down")
+    push("database:1", "new", **settings)
+    compose("paused", services, "up")
+    assert version("paused", "db") == "old"
+    services["db"]["pull_policy"] = "always"
+    compose("paused", services, "up")
+    until("the new image runs", lambda: version("paused", "db") == "new")
+    compose("paused", services, "down", "--volumes", "--yes")
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY, cleanup=cleanup)
