@@ -352,7 +352,9 @@ let package = Package(
         library(
             "scheduler/Fleet",
             ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
-        library("scheduler/Compose", ["Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/Compose",
+            ["NetworkModel", "Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
         library(
             "scheduler/VolumeFiles",
             [

@@ -24,7 +24,16 @@ import UnitFiles
             "network_mode: host, ports: ['1:80']",
             "Network=host | Public=80/tcp | !PublishPort= | !HostName="
         ),
-        ("network_mode: none", "Network=none | Port=none"),
+        ("network_mode: none", "Network=none | Port=none | !Annotation="),
+        ("expose: [4001]", "Annotation=martlet.loopback=own"),
+        (
+            "annotations: {martlet.loopback: cluster}",
+            "Annotation=martlet.loopback=cluster | !Annotation=martlet.loopback=own"
+        ),
+        ("networks: {default: {aliases: [DB.internal.shop]}}", "Name=db--internal--shop"),
+        ("hostname: mail.example.org", "Name=mail--example--org"),
+        ("hostname: a.org, x-martlet: {domains: [a.org/b]}", "HostName=a.org | !Name="),
+        ("networks: {default: {aliases: [a..b, web.svc.martlet]}}", "!Name="),
         (
             "environment: {B: 1.10, A: no, C: }",
             "Environment=A=no\nEnvironment=B=1.1 | !Environment=C"

@@ -71,6 +71,22 @@ import UnitFiles
         #expect(try ComposeProject.name(request, from: .memory([:])) == "my-shop")
     }
 
+    @Test func anAliasThatCannotResolveIsReported() throws {
+        let converted = try Converted(
+            web: "links: ['db:sql.internal', 'db:web', 'db:db.martlet', 'db:*.db']",
+            "  db: {image: db}")
+        try converted.expect("Name=sql--internal | !Name=web", of: "db")
+        let reasons = ["another service's name", "the cluster's own domain", "not a name of DNS"]
+        #expect(reasons.allSatisfy { converted.messages.contains($0) })
+        #expect(!converted.messages.contains("sql.internal"))
+    }
+
+    @Test func aServiceThatMayMeanTheClustersPortIsTold() throws {
+        let keys = "environment: {URL: 'http://127.0.0.1:4001/v2'}"
+        #expect(try Converted(web: keys).messages.contains("is at 127.0.0.11:4001"))
+        #expect(try Converted(web: keys + ", expose: [4001]").messages.isEmpty)
+    }
+
     @Test func aServiceInAnothersNetworkRunsBesideIt() throws {
         let converted = try Converted(web: "network_mode: 'service:vpn'", "  vpn: {image: vpn}")
         try converted.expect(

@@ -9,13 +9,15 @@ import Wire
     private var cluster = NetworkCluster(machines: 2)
 
     /// `namespace` is nil for a client that is no container.
-    private func resolve(_ name: String, in namespace: String? = nil) -> String {
+    private func resolve(_ name: String, in namespace: String? = nil, type: RecordType = .a)
+        -> String
+    {
         var resolver = NameResolver(
             domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
         (resolver.machine, resolver.clientNamespace) = ("m1", namespace)
         guard
             case .answer(let answer, _) = resolver.resolve(
-                Question(DomainName(name)!, .a, id: 1), in: cluster.catalog)
+                Question(DomainName(name)!, type, id: 1), in: cluster.catalog)
         else { return "forwarded" }
         let addresses = answer.records.compactMap { record -> String? in
             if case .address(let address) = record.content { "\(address)" } else { nil }
@@ -52,6 +54,40 @@ import Wire
         #expect(
             resolve("db.staging.svc.martlet") == staging
                 && resolve("db.staging.svc.cluster.local") == staging)
+    }
+
+    @Test(arguments: [
+        ("my-shop-api-1", "10.24.16.9"), ("my_shop-api-2", "10.24.17.9"),
+        ("my_shop_api_2", "10.24.17.9"), ("my_shop-api-3", "forwarded"),
+        ("my_shop_api", "api"), ("my_shop-db-1", "db"), ("my_shop-db-2", "forwarded"),
+        ("tasks.api", "10.24.16.9 10.24.17.9"), ("tasks.my_shop_api", "10.24.16.9 10.24.17.9"),
+        ("api.my_shop_default", "api"), ("my_shop-api-2.my_shop_default", "10.24.17.9"),
+        ("tasks.org", "forwarded"), ("my_shop_", "forwarded"), ("blog_api", "forwarded"),
+    ])
+    mutating func aProjectHasDockersNames(name: String, answer: String) {
+        cluster.run("api", "my-shop:api@1.service", on: "m1")
+        cluster.run("api", "my-shop:api@2.service", on: "m2") { $0.condition = .failing }
+        cluster.run("db", "my-shop:db.service", on: "m2")
+        let expected =
+            ["api", "db"].contains(answer) ? cluster.address("my-shop:\(answer)") : answer
+        #expect(resolve(name, in: "my-shop") == expected)
+        #expect(resolve(name, in: "other") == "forwarded" && resolve(name) == "forwarded")
+    }
+
+    @Test(arguments: ["db.internal.shop", "DB.shop", String(repeating: "long.", count: 20) + "org"])
+    mutating func aNameWithDotsResolvesWithinItsProject(name: String) {
+        let service = ServiceID.name(forDotted: name)
+        cluster.submit("shop:sql.service", "Name=\(service)\nPort=none")
+        let address = cluster.address("shop:\(service)")
+        #expect(address != "none" && resolve(name, in: "shop") == address)
+        #expect(resolve(name, in: "shop", type: .aaaa) == "")
+        #expect(resolve(name, in: "shop", type: .txt) == "forwarded")
+        #expect(resolve(name, in: "blog") == "forwarded")
+    }
+
+    @Test mutating func aServiceDoesNotHideAPublicNameThatLooksLikeIt() {
+        cluster.submit("shop:socket-io.service")
+        #expect(resolve("socket.io", in: "shop") == "forwarded")
     }
 
     @Test mutating func aServiceWithoutAPortHasAllPortsAndNoSRVRecord() {

@@ -1,3 +1,4 @@
+internal import Base
 internal import UnitFiles
 package import Wire
 
@@ -36,6 +37,17 @@ package struct ServiceID: Hashable, Comparable, Sendable, CustomStringConvertibl
         }
         return String(unit[..<end])
     }
+
+    /// The name of the service that the containers of its namespace reach under a name with dots:
+    /// "db--internal" for "db.internal". A name that is too long for a label ends in its hash.
+    package static func name(forDotted domainName: String) -> String {
+        let name = domainName.lowercased().split(separator: ".").joined(separator: "--")
+        guard name.utf8.count > longestLabel else { return name }
+        let hash = Hex.id(Hash64.of(Array(name.utf8)))
+        return "\(name.prefix(longestLabel - hash.count - 1))-\(hash)"
+    }
+
+    private static let longestLabel = 63
 
     package var description: String { namespace.isEmpty ? name : "\(namespace):\(name)" }
 

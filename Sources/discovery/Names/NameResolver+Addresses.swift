@@ -23,8 +23,10 @@ extension NameResolver {
         if labels.count == 3, labels.suffix(2) == ["dns", "podman"] { labels.removeLast(2) }
         if labels.count > 2, labels.last == "svc" { labels.removeLast() }
         let found =
-            addresses(of: labels + [ownNamespace], catalog) ?? addresses(of: labels, catalog)
+            addresses(ofDotted: question, catalog)
+            ?? addresses(of: labels + [ownNamespace], catalog) ?? addresses(of: labels, catalog)
             ?? (labels.count == 1 ? addresses(ofInstance: labels[0], catalog) : nil)
+            ?? addresses(ofDockerName: labels, catalog)
         return found.map { .answer(foreign(records($0, question)), about: nil) }
     }
 
@@ -46,7 +48,7 @@ extension NameResolver {
         return answer
     }
 
-    private var ownNamespace: String {
+    var ownNamespace: String {
         clientNamespace.flatMap { $0.isEmpty ? nil : $0.lowercased() } ?? "default"
     }
 
@@ -68,7 +70,7 @@ extension NameResolver {
     }
 
     /// An imported Kubernetes Service has its namespace in its name too.
-    private func service(_ name: String, in namespace: String, _ catalog: Catalog) -> ServiceID? {
+    func service(_ name: String, in namespace: String, _ catalog: Catalog) -> ServiceID? {
         let spellings = namespace == "default" ? ["", namespace] : [namespace]
         return [name, "\(namespace)_\(name)"].filter(isVisible)
             .flatMap { catalog.services(named: spelled($0)) }
@@ -83,7 +85,7 @@ extension NameResolver {
         return named.isEmpty ? nil : addresses(of: named, catalog)
     }
 
-    private func addresses(of instances: [Instance], _ catalog: Catalog) -> [IPAddress] {
+    func addresses(of instances: [Instance], _ catalog: Catalog) -> [IPAddress] {
         instances.compactMap { catalog.plan.endpoint(of: $0, from: machine) }
             .compactMap { IPAddress($0.address) }
     }

@@ -4,6 +4,7 @@
 ///   `NAME.service`, `TAG.NAME.service`, `_NAME._tcp.service` and `NAME.node`, each optionally
 ///   followed by a zone, `NAME.route` and `0A000001.addr`.
 ///   `NAME.NAMESPACE.svc.cluster.local` is the route of an imported Service. The SkyDNS domain has the records in `SkyTree`.
+///   A container also has short names, and those that Docker gives the services of a project.
 /// - `AnswerCache` keeps encoded local answers until their subject changes.
 /// - `UpstreamCache` keeps upstream responses until their TTL expires.
 /// - `UpstreamServers` orders the upstream servers by whether they respond.

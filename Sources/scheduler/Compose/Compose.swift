@@ -17,8 +17,8 @@
 /// - Only `ComposeError` is thrown. The inner functions do not declare that, for their closures'
 ///   sake.
 ///
-/// Imports: `YAML`, `UnitFiles`, `Containers`, `Fleet`, `Wire`, `Base`. Never: the store, the file
-/// system, the order in which services start.
+/// Imports: `YAML`, `UnitFiles`, `Containers`, `Fleet`, `NetworkModel`, `Wire`, `Base`. Never: the
+/// store, the file system, the order in which services start.
 internal import Base
 
 /// A notice, a warning or an error, and where it applies.

@@ -15,6 +15,8 @@ package enum Limits {
     static let secret = 256 << 10
     /// Bytes of a project's or a service's name, which is a label in DNS.
     static let name = 63
+    /// Bytes of an alias with dots.
+    static let domainName = 253
     /// Characters of a message.
     static let message = 600
 }

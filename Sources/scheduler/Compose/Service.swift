@@ -63,12 +63,14 @@ struct Service {
     }
 
     /// Finds the dependencies: those of `depends_on`, and those that other keys imply.
-    mutating func link(to services: [Service], inactive: [String], _ messages: Messages) throws {
+    mutating func link(
+        to services: [Service], byName: [String: Service], inactive: [String], _ messages: Messages
+    ) throws {
         isJob = isJob(among: services)
         var seen: Set<String> = []
         for (var dependency, place) in try declared() + implied(services)
         where seen.insert(dependency.service).inserted {
-            guard let other = services.first(where: { $0.name == dependency.service }) else {
+            guard let other = byName[dependency.service] else {
                 if !dependency.isRequired { continue }
                 let advice =
                     inactive.contains(dependency.service)

@@ -94,6 +94,9 @@ struct ConversionContext {
     /// By service.
     let mounts: [String: [Mount]]
     let bindMounts: BindMounts
+    let names: ProjectNames
+    /// The conditions that other services wait for, by service.
+    let awaited: [String: [ComposeDependency.Condition]]
 
     init(_ project: ComposeProject, _ inputs: ComposeConversion.Inputs) throws {
         (self.project, self.inputs) = (project, inputs)
@@ -103,6 +106,9 @@ struct ConversionContext {
         }
         self.mounts = mounts
         bindMounts = try BindMounts(mounts, of: project, inputs, messages)
+        names = try ProjectNames(project.active)
+        awaited = Dictionary(grouping: project.active.flatMap(\.dependencies), by: \.service)
+            .mapValues { $0.map(\.condition) }
         try checkNetworks()
     }
 

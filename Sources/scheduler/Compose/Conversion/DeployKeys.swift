@@ -132,9 +132,7 @@ extension ServiceConverter {
         add("Service", "SuccessExitStatus", "143", node)
     }
 
-    private var isAwaited: Bool {
-        project.active.contains { $0.dependencies.contains { $0.service == service.name } }
-    }
+    private var isAwaited: Bool { context.awaited[service.name] != nil }
 
     /// Some files have a service that only holds what the others share, and whose image exits at once.
     private var isOnlyAnAnchor: Bool {

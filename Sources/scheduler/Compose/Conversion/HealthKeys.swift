@@ -4,9 +4,7 @@ internal import UnitFiles
 extension ServiceConverter {
     /// Returns whether the container's own check, which may be its image's, says if it is healthy.
     func convertHealthCheck() throws -> Bool {
-        let isAwaited = project.active.contains {
-            $0.dependencies.contains { $0.service == service.name && $0.condition == .healthy }
-        }
+        let isAwaited = context.awaited[service.name]?.contains(.healthy) == true
         let check = node["healthcheck"] ?? node.child("healthcheck", .null)
         try check.allow([
             "test", "interval", "timeout", "retries", "start_period", "start_interval", "disable",
@@ -87,7 +85,7 @@ extension ServiceConverter {
         addSection("X-Service", name: nil, port: hasAddress || isServed ? main : nil, check: check)
         for alias in try aliases() {
             addSection(
-                "X-Service alias-\(alias.name)", name: alias.name,
+                "X-Service alias-\(alias.serviceName)", name: alias.serviceName,
                 port: isServed || !hasOwnNetwork && hasAddress ? main : nil, check: check)
         }
         var served = [main]

@@ -155,16 +155,12 @@ extension ServiceConverter {
                 "the servers in 'dns' come after the cluster's, which forwards other names", servers
             )
         }
+        try convertLoopback()
         try convertHostNames()
     }
 
     private func reportUsesOfFixedAddresses() throws {
-        var owners: [String: String] = [:]
-        for other in project.active {
-            for (_, network) in try other.node.entries("networks") {
-                if let address = network["ipv4_address"]?.scalar { owners[address] = other.label }
-            }
-        }
+        let owners = context.names.fixedAddresses
         guard !owners.isEmpty else { return }
         let values =
             try node.entries("environment").map(\.value)
@@ -242,32 +238,5 @@ extension ServiceConverter {
         for name in names {
             add("Container", "AddHost", "\(name):${\(UnitAddress.addressVariable)}", node)
         }
-    }
-
-    /// The other names by which Docker would let services reach this one.
-    func aliases() throws -> [(name: String, node: Node)] {
-        var found =
-            [node.child("", .text(service.name))]
-            + ["container_name", "hostname"].compactMap { node[$0] }
-        found += try node.entries("networks").flatMap { try $0.value.items("aliases") }
-        for link in try project.active.flatMap({ try $0.node.items("links") }) {
-            let parts = try link.text().fields(":")
-            if parts.count == 2, parts[0] == service.name {
-                found.append(link.with(text: parts[1]))
-            }
-        }
-        var seen: Set = ["", service.label.lowercased()]
-        return try found.map { (name: try $0.text(), node: $0) }.filter { name, origin in
-            guard seen.insert(name.lowercased()).inserted else { return false }
-            let isTaken = project.active.contains { $0.label.lowercased() == name.lowercased() }
-            if Service.isLabel(name), !isTaken { return true }
-            if project.active.count > 1 {
-                let reason = isTaken ? "is another service's name" : "is not a single label of DNS"
-                warn(
-                    "others reach it as '\(service.label)', but not as '\(name)', which \(reason)",
-                    origin)
-            }
-            return false
-        }.sorted { $0.name < $1.name }
     }
 }

@@ -4,6 +4,8 @@ internal import Base
 struct ServiceSelection {
     private(set) var active: [Service] = []
     private(set) var inactive: [String] = []
+    /// The names of `active`.
+    private var added: Set<String> = []
 
     init(_ root: Node, profiles: [String], named: [String], _ loader: Loader) throws {
         let all = try root.entries("services").sorted { $0.key < $1.key }
@@ -33,8 +35,10 @@ struct ServiceSelection {
         }
         try ServiceSelection.checkNames(services)
         let found = services
+        let unlinked = Dictionary(uniqueKeysWithValues: found.map { ($0.name, $0) })
         for index in services.indices {
-            try services[index].link(to: found, inactive: inactive, loader.messages)
+            try services[index].link(
+                to: found, byName: unlinked, inactive: inactive, loader.messages)
         }
         let byName = Dictionary(uniqueKeysWithValues: services.map { ($0.name, $0) })
         for service in services { try add(service, byName, path: []) }
@@ -55,7 +59,7 @@ struct ServiceSelection {
     }
 
     private mutating func add(_ service: Service, _ all: [String: Service], path: [String]) throws {
-        guard !active.contains(where: { $0.name == service.name }) else { return }
+        guard !added.contains(service.name) else { return }
         guard !path.contains(service.name) else {
             let circle = path.drop { $0 != service.name } + [service.name]
             throw (service.node["depends_on"] ?? service.node).error(
@@ -63,10 +67,12 @@ struct ServiceSelection {
                     + "dependency"
             )
         }
-        for other in service.dependencies.compactMap({ all[$0.service] }) {
+        for other in service.dependencies.compactMap({ all[$0.service] })
+        where !added.contains(other.name) {
             try add(other, all, path: path + [service.name])
         }
         active.append(service)
+        added.insert(service.name)
     }
 
     /// With the contents of `env_file` and `label_file`, and the values of variables that have

@@ -1,0 +1,37 @@
+internal import UnitFiles
+
+/// A container's loopback has the cluster's DNS and etcd's APIs, unless an annotation says that its
+/// ports are the container's own, as in Docker. The image's hook `container-network` reads that.
+extension ServiceConverter {
+    private static let annotation = "martlet.loopback"
+
+    func convertLoopback() throws {
+        if let chosen = node["annotations"]?[ServiceConverter.annotation] {
+            _ = try chosen.choice(["own", "cluster"])
+        } else if hasOwnNetwork {
+            add("Container", "Annotation", "\(ServiceConverter.annotation)=own", node)
+            try reportUsesOfClusterPort()
+        }
+    }
+
+    /// Earlier releases had the cluster at that address in every service.
+    private func reportUsesOfClusterPort() throws {
+        let declared =
+            try node.items("ports").map { try PortMapping(port: $0) }
+            + node.items("expose").map { try PortMapping(exposed: $0) }
+        guard !declared.contains(where: { $0.container.numbers.contains(4001) }) else { return }
+        let values =
+            try node.entries("environment").map(\.value)
+            + ["entrypoint", "command"].flatMap { try node.items($0) }
+        for value in values where ServiceConverter.namesClusterPort(value.scalar ?? "") {
+            note(
+                "port 4001 of the loopback is the container's own; the cluster's etcd API is at "
+                    + "127.0.0.11:4001", value)
+        }
+    }
+
+    private static func namesClusterPort(_ text: String) -> Bool {
+        text.split { !$0.isLetter && !$0.isNumber && !".:".contains($0) }
+            .contains { ["127.0.0.1:4001", "localhost:4001"].contains($0) }
+    }
+}
