@@ -244,7 +244,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
-                "Readiness",
+                "Readiness", "IngressModel",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -347,6 +347,7 @@ let package = Package(
             [
                 "Scheduling", "Projects", "RolloutEngine", "VolumeControl", "NetworkAllocation",
                 "IngressModel", "ImageCatalog", "Timeline", "Problems", "Placement", "Records",
+                "NetworkModel",
                 "ClusterModel", "Volumes", "Wire", "Base",
             ]),
         library(
@@ -491,7 +492,7 @@ let package = Package(
         library(
             "cli/ComposeCommands",
             [
-                "Compose", "Projects", "IngressModel", "Problems", "Plans", "Tickets",
+                "Compose", "Projects", "Problems", "Plans", "Tickets",
                 "VolumeControl", "VolumeFiles", "Volumes",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
@@ -659,7 +660,7 @@ let package = Package(
             "ProjectsTests",
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
-                "Base",
+                "Base", "IngressModel", "NetworkModel",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),

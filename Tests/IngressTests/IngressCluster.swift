@@ -34,7 +34,8 @@ struct IngressCluster {
 
     static func unit(_ domains: String, port: Int = 80) -> UnitWish {
         UnitWish(
-            text: "[Service]\nExecStart=/bin/web\n[X-Service]\nPort=\(port)\nDomain=\(domains)\n")
+            text: "[Service]\nExecStart=/bin/web\n[X-Service]\nPort=\(port)\nDomain=\(domains)\n",
+            target: .launched)
     }
 
     /// With nil, the unit is destroyed.

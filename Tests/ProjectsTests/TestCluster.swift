@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import IngressModel
 import Plans
 import Records
 import Testing
@@ -21,6 +22,8 @@ struct TestCluster {
     /// These units crash whatever their file says.
     var broken: Set<String> = []
     var restarts: UInt32 = 0
+    /// The ingress's plan and the reports of domains are written too.
+    var planner: IngressPlanner?
     private(set) var store: [[UInt8]: KeyValue] = [:]
     private var revision: Int64 = 0
     private var running: [String: (version: UInt64, since: UInt64)] = [:]
@@ -94,6 +97,9 @@ struct TestCluster {
         second += 1
         report()
         for step in controller.step(view, at: now, time: now) { transact(step.transaction) }
+        guard planner != nil else { return }
+        while let plan = planner?.transaction(for: view, leader: "m1") { transact(plan) }
+        for request in view.domainReportWrites(at: now) { transact(request) }
     }
 
     // MARK: The store
@@ -109,8 +115,11 @@ struct TestCluster {
         events.append("\(second) \(value == nil ? "delete" : "put") \(unit)")
     }
 
-    private mutating func transact(_ request: TxnRequest) {
-        let holds = request.compare.allSatisfy { store[$0.key]?.modRevision ?? 0 == $0.number }
+    mutating func transact(_ request: TxnRequest) {
+        let holds = request.compare.allSatisfy {
+            $0.target == .value
+                ? store[$0.key]?.value == $0.value : store[$0.key]?.modRevision ?? 0 == $0.number
+        }
         #expect(holds)
         for operation in request.success {
             if case .put(let request)? = operation.operation { put(request.key, request.value) }
@@ -145,8 +154,17 @@ struct TestCluster {
             (running[unit], stopping[unit]) = (nil, nil)
             put(SystemKeys.report(of: unit, by: "m1"), nil)
             put(SystemKeys.assignments + "m1/\(unit)".utf8, nil)
+            register(unit, false)
             events.append("\(second) gone \(unit)")
         }
+    }
+
+    private mutating func register(_ unit: String, _ isServing: Bool) {
+        let name = String(unit.drop { $0 != ":" }.dropFirst().prefix { !"@.".contains($0) })
+        let instance = Instance(
+            service: name, machine: "m1", unit: unit, address: "10.0.0.1", port: 80,
+            condition: .healthy)
+        put(SystemKeys.services + "\(name)/m1/\(unit)/80".utf8, isServing ? instance.encoded : nil)
     }
 
     private mutating func run(_ unit: String, _ spec: UnitWish, isJob: Bool) {
@@ -165,6 +183,7 @@ struct TestCluster {
         report.automaticRestarts = restarts
         if words[0] == "missing" { (report.health, report.trouble) = (.unwell, "cannot pull") }
         put(SystemKeys.report(of: unit, by: "m1"), report.encoded)
+        register(unit, spec.text.contains("Domain=") && report.health == .unchecked)
         guard isJob, isDue else { return }
         let record = JobRecord(
             version: version, through: 1, failed: words[0] == "crash" ? [1] : [], ended: 1,

@@ -1,9 +1,11 @@
 """The ingress with haproxy, uacme and pebble, on the member n1 and the worker n2. The tests run in order."""
 
+import json
+
 import acme
 from acme import await_domain, curl, domain
 from clusters import TWO_WITH_REGISTRY
-from container_images import save
+from container_images import PROBE, save
 from image_nodes import main, needs, node, reboot, rig, slow, until, write
 from ingress_sites import ECHO, FILES, running, unit
 from network_checks import await_health, listed_ports
@@ -84,6 +86,33 @@ def test_another_namespace_or_a_host_port_is_refused():
     assert "belongs to 'shop:" in start("blog.service", "x", "shop.test/blog", namespace="blog", code=1).stderr
     proxy = save("proxy.container", "[Container]\nImage=localhost/proxy\nPublishPort=443:443\n")
     assert "host port 443" in martlet("unit", "submit", proxy, code=1).stderr
+
+
+@needs(test_a_local_name_is_served_without_an_order)
+def test_a_limited_role_sees_its_projects_domain_and_cannot_take_another():
+    martlet("store", "role", "add", "lab", "--units-of", "lab")
+    martlet("store", "user", "add", "lab:opensesame")
+    martlet("store", "user", "grant-role", "lab", "lab")
+
+    def compose(*words, host="lab.test", replicas=1, code=0):
+        command = ["sh", "-c", "trap exit TERM; httpd -h /app; sleep 999 & wait"]
+        web = {"image": PROBE, "command": command, "scale": replicas, "x-martlet": {"domains": [host]}}
+        file = save("compose.yaml", json.dumps({"name": "lab", "services": {"web": web}}))
+        return martlet("compose", "-f", file, *words, "--user", "lab:opensesame", code=code)
+
+    def status():
+        return curl("http://lab.test/version", N2, "-w", "%{http_code}", ca=None).stdout[-3:]
+
+    assert "https://lab.test/ (self-signed" in compose("up").stdout and status() == "200"
+    refusal = compose("up", host="shop.test", code=1).stderr
+    assert "belongs to 'shop:" in refusal and "No service was changed" in refusal, refusal
+    assert "https://lab.test/ (self-signed" in compose("ps").stdout and status() == "200"
+    compose("up", replicas=0)
+    until("the domain has no instance", lambda: "its service is stopped" in compose("ps").stdout)
+    until("it is unavailable", lambda: status() == "503")
+    compose("down")
+    for noun in ("user", "role"):
+        martlet("store", noun, "delete", "lab", "--yes")
 
 
 @needs(test_a_local_name_is_served_without_an_order)

@@ -169,6 +169,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     ServiceDependency.self,
     ProjectService.self,
     ProjectRecord.self,
+    ProjectDomain.self,
     ProjectUnitState.self,
     ProjectUnit.self,
     MountEntry.self,

@@ -142,6 +142,51 @@ void   martlet__project__project_record__free_unpacked
   assert(message->base.descriptor == &martlet__project__project_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__project__project_domain__init
+                     (Martlet__Project__ProjectDomain         *message)
+{
+  static const Martlet__Project__ProjectDomain init_value = MARTLET__PROJECT__PROJECT_DOMAIN__INIT;
+  *message = init_value;
+}
+size_t martlet__project__project_domain__get_packed_size
+                     (const Martlet__Project__ProjectDomain *message)
+{
+  assert(message->base.descriptor == &martlet__project__project_domain__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__project_domain__pack
+                     (const Martlet__Project__ProjectDomain *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__project_domain__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__project_domain__pack_to_buffer
+                     (const Martlet__Project__ProjectDomain *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__project_domain__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__ProjectDomain *
+       martlet__project__project_domain__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__ProjectDomain *)
+     protobuf_c_message_unpack (&martlet__project__project_domain__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__project_domain__free_unpacked
+                     (Martlet__Project__ProjectDomain *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__project_domain__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__project__project_unit_state__init
                      (Martlet__Project__ProjectUnitState         *message)
 {
@@ -554,7 +599,7 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[13] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[16] =
 {
   {
     "version",
@@ -712,13 +757,52 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "is_refused",
+    20,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectRecord, is_refused),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "domains",
+    21,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Project__ProjectRecord, n_domains),
+    offsetof(Martlet__Project__ProjectRecord, domains),
+    &martlet__project__project_domain__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "changed_revision",
+    22,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectRecord, changed_revision),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
   4,   /* field[4] = cause */
+  15,   /* field[15] = changed_revision */
   12,   /* field[12] = completed */
+  14,   /* field[14] = domains */
   6,   /* field[6] = failed_machine */
   5,   /* field[5] = failed_unit */
   10,   /* field[10] = id */
+  13,   /* field[13] = is_refused */
   7,   /* field[7] = log */
   1,   /* field[1] = phase */
   9,   /* field[9] = secrets */
@@ -728,10 +812,11 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
   0,   /* field[0] = version */
   11,   /* field[11] = volumes */
 };
-static const ProtobufCIntRange martlet__project__project_record__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__project__project_record__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 13 }
+  { 20, 13 },
+  { 0, 16 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -741,11 +826,101 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  13,
+  16,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
-  1,  martlet__project__project_record__number_ranges,
+  2,  martlet__project__project_record__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__project_domain__field_descriptors[5] =
+{
+  {
+    "url",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectDomain, url),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "trouble",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectDomain, trouble),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_settled",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectDomain, is_settled),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_self_signed",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectDomain, is_self_signed),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_stopped",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectDomain, is_stopped),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__project_domain__field_indices_by_name[] = {
+  3,   /* field[3] = is_self_signed */
+  2,   /* field[2] = is_settled */
+  4,   /* field[4] = is_stopped */
+  1,   /* field[1] = trouble */
+  0,   /* field[0] = url */
+};
+static const ProtobufCIntRange martlet__project__project_domain__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__project__project_domain__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.ProjectDomain",
+  "ProjectDomain",
+  "Martlet__Project__ProjectDomain",
+  "martlet.project",
+  sizeof(Martlet__Project__ProjectDomain),
+  5,
+  martlet__project__project_domain__field_descriptors,
+  martlet__project__project_domain__field_indices_by_name,
+  1,  martlet__project__project_domain__number_ranges,
+  (ProtobufCMessageInit) martlet__project__project_domain__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__project__project_unit_state__field_descriptors[4] =

@@ -3,8 +3,6 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import EventLoop
-internal import IngressModel
 internal import Problems
 internal import Projects
 internal import Wire
@@ -33,8 +31,7 @@ package struct ComposeListVerb: Verb {
         }
         let applications = Dictionary(uniqueKeysWithValues: view.applications.map { ($0.name, $0) })
         let rows = try client.services(services, in: view).map { ($0, applications[$0.unit]) }
-        let domains =
-            try client.seesDomains() ? view.domainStatuses(in: client.name, at: Loop.wallClock) : []
+        let domains = client.domains(in: view, seesIngress: try client.seesIngress()) ?? []
         var table = Table(["SERVICE"] + Application.columns + ["MACHINES"], right: [3, 4])
         for (service, application) in rows {
             let machines = view.machines(of: service).joined(separator: ",")

@@ -2,13 +2,15 @@ internal import Base
 internal import ClusterModel
 internal import CommandBase
 internal import EventLoop
-internal import IngressModel
+internal import Projects
+internal import Wire
 
 /// Waits until the ingress serves a project's domains with their certificates.
 struct DomainWait {
     struct Result {
-        fileprivate var statuses: [DomainStatus] = []
+        fileprivate var statuses: [ProjectDomain] = []
         fileprivate var project = ""
+        fileprivate var seesIngress = true
 
         var urls: [String] { statuses.map(\.url) }
 
@@ -18,9 +20,9 @@ struct DomainWait {
         }
 
         var failure: String? {
-            statuses.first { $0.trouble != nil }.map {
-                "the services of '\(project)' are healthy, but \($0.url) \($0.trouble ?? ""). "
-                    + "The cluster keeps trying; see 'martlet ingress list'"
+            statuses.first { !$0.trouble.isEmpty }.map {
+                "the services of '\(project)' are healthy, but \($0.summary). "
+                    + "The cluster keeps trying; see 'martlet \(seesIngress ? "ingress list" : "compose ps")'"
             }
         }
     }
@@ -32,11 +34,7 @@ struct DomainWait {
     init(_ client: ProjectClient) { self.client = client }
 
     func run() throws(CommandError) -> Result {
-        var result = Result(project: client.name)
-        guard try client.seesDomains() else {
-            client.session.note("this user may not read the ingress, so no domain was checked")
-            return result
-        }
+        var result = Result(project: client.name, seesIngress: try client.seesIngress())
         var noted: Set<String> = []
         let session = client.session
         defer { session.terminal.eraseBar() }
@@ -45,9 +43,13 @@ struct DomainWait {
         var isRead = false
         _ = try client.watch(for: span, with: [.network]) { view in
             isRead = true
-            result.statuses = view.domainStatuses(in: client.name, at: Loop.wallClock)
+            guard let domains = client.domains(in: view, seesIngress: result.seesIngress) else {
+                session.note("the scheduler has not reported the domains, so none was checked")
+                return true
+            }
+            result.statuses = domains
             guard let open = result.statuses.first(where: { !$0.isSettled }) else { return true }
-            let text = TerminalText.escape("\(open.url) \(open.trouble ?? "")")
+            let text = open.summary
             session.terminal.show(bar: text)
             if session.loop.now.since(began) >= .seconds(1), noted.insert(text).inserted {
                 session.note("waiting: \(text)")
@@ -56,23 +58,5 @@ struct DomainWait {
         }
         guard isRead else { throw .failed("timed out reading the domains of '\(client.name)'") }
         return result
-    }
-}
-
-extension DomainStatus {
-    /// Why a browser cannot use it; nil if it can.
-    fileprivate var trouble: String? {
-        switch (serving, certificate) {
-        case (.failed(let reason), _), (.pending(let reason), _): "is not served: \(reason)"
-        case (_, .failed(let reason)), (_, .pending(let reason)):
-            "has no valid certificate: \(reason)"
-        case (.served, .valid), (.served, .selfSigned): nil
-        }
-    }
-
-    var summary: String {
-        if let trouble { return TerminalText.escape("\(url) \(trouble)") }
-        guard case .selfSigned = certificate else { return url }
-        return "\(url) (self-signed certificate)"
     }
 }

@@ -49,8 +49,15 @@ struct ProjectClient {
     }
 
     /// Whether the user's role shows the ingress.
-    func seesDomains() throws(CommandError) -> Bool {
+    func seesIngress() throws(CommandError) -> Bool {
         try session.mayRead(SystemKeys.network, "read the domains")
+    }
+
+    /// Nil if the role does not show the ingress, and the leader has not reported them.
+    func domains(in view: ClusterView, seesIngress: Bool) -> [ProjectDomain]? {
+        seesIngress
+            ? view.domains(ofProject: name, at: Loop.wallClock)
+            : view.reportedDomains(ofProject: name)
     }
 
     func recordRequest(_ verb: String, units: [UnitName]) {

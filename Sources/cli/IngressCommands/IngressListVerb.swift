@@ -79,6 +79,7 @@ extension DomainStatus.Serving {
     fileprivate var summary: (state: String, reason: String?) {
         switch self {
         case .served: ("served", nil)
+        case .stopped: ("stopped", nil)
         case .pending(let reason): ("pending", reason)
         case .failed(let reason): ("failed", reason)
         }

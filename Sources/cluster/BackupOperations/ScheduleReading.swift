@@ -25,14 +25,19 @@ extension BackupSchedule {
     /// The last revision that changed a unit, a project or the machine of a volume.
     static func lastChange(_ session: any BackupSession) throws -> Int64 {
         var revision = try session.volumeView().lastHandover
-        for prefix in [SystemKeys.units, SystemKeys.projects] {
-            let request = RangeRequest(
-                key: prefix, rangeEnd: SystemKeys.end(of: prefix), limit: 1, keysOnly: true,
-                sortOrder: .descending, sortTarget: .byMod)
-            let answer: RangeResponse = try session.call("read the store") {
-                $0.range(request, session.retryPolicy, then: $1)
-            }
-            revision = max(revision, answer.kvs.first?.modRevision ?? 0)
+        let request = RangeRequest(
+            key: SystemKeys.units, rangeEnd: SystemKeys.end(of: SystemKeys.units), limit: 1,
+            keysOnly: true, sortOrder: .descending, sortTarget: .byMod)
+        let answer: RangeResponse = try session.call("read the store") {
+            $0.range(request, session.retryPolicy, then: $1)
+        }
+        revision = max(revision, answer.kvs.first?.modRevision ?? 0)
+        let projects = RangeRequest(
+            key: SystemKeys.projects, rangeEnd: SystemKeys.end(of: SystemKeys.projects))
+        let _: RangeResponse = try session.call("read the projects") { client, then in
+            client.scan(
+                projects, session.retryPolicy,
+                onPart: { revision = $0.kvs.map(\.lastChange).reduce(revision, max) }, then: then)
         }
         return revision
     }

@@ -13,6 +13,9 @@ package struct DomainClaim: Equatable, Sendable {
     package let namespace: String
     let target: IngressTarget
 
+    /// The wildcard that would match its host.
+    var wildcard: String? { ServiceDomain.wildcard(of: domain.host) }
+
     package static func all(of unit: String, _ desired: UnitWish) -> [DomainClaim] {
         guard desired.text.utf8.contains("Domain".utf8), let name = UnitName(exactly: unit) else {
             return []
@@ -39,10 +42,22 @@ package struct DomainOwners {
 
     package init() {}
 
+    /// Grants the claims of a change, or returns why it is refused. A namespace that names a domain
+    /// already must stay able to change, even if another names it too.
+    package mutating func add(_ claims: [DomainClaim], namedBefore: [DomainClaim]) -> String? {
+        let named = Set(namedBefore.map { "\($0.domain) \($0.namespace)" })
+        for claim in claims {
+            guard let reason = add(claim), !named.contains("\(claim.domain) \(claim.namespace)")
+            else { continue }
+            return "'\(claim.unit)' cannot have the domain '\(claim.domain)': \(reason)"
+        }
+        return nil
+    }
+
     /// Grants the claim, or returns why not.
     package mutating func add(_ claim: DomainClaim) -> String? {
         let (host, path) = (claim.domain.host, claim.domain.path)
-        let wildcard = ServiceDomain.wildcard(of: host)
+        let wildcard = claim.wildcard
         let rivals =
             [owners[host], wildcard.flatMap { owners[$0] }].compactMap { $0 }
             + (owners[host] == nil ? below[host] ?? [:] : [:]).values.sorted { $0.unit < $1.unit }

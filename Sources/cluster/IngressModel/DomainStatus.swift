@@ -12,6 +12,8 @@ package struct DomainStatus: Equatable, Sendable {
         /// It is expected to be served without the operator's help, once its service is healthy.
         case pending(String)
         case failed(String)
+        /// It answers 503, because its units are stopped or have no instances.
+        case stopped
     }
 
     package enum Certificate: Equatable, Sendable {
@@ -141,8 +143,9 @@ private struct ServedState {
             !$0.status.isServing || $0.status.generation < record.generation
         }
         if let late { return .pending("'\(late.machine)' has yet to serve it") }
-        return unavailable.contains(domain.description)
-            ? .pending("its service has no healthy instance") : .served
+        guard unavailable.contains(domain.description) else { return .served }
+        let isWanted = claims.contains { view.desiredStates[$0.unit]?.target == .launched }
+        return isWanted ? .pending("its service has no healthy instance") : .stopped
     }
 
     func installed(_ state: DomainStatus.Certificate) -> DomainStatus.Certificate {

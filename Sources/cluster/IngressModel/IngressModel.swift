@@ -1,14 +1,17 @@
 /// The ingress as the whole cluster sees it; see proto/ingress.proto.
 ///
 /// - `DomainClaim` is a domain that a unit file names, and `DomainOwners` says whose a host is.
-/// - `IngressPlanner` derives the domains and the ingress machines from the stored units. The
-///   leading scheduler runs it.
+/// - `ClusterClaims` has those of the stored units and of running deployments, and
+///   `ClusterView.domainRefusals` says which deployments must not begin.
+/// - `IngressPlanner` derives the domains and the ingress machines from them. The leading scheduler
+///   runs it.
 /// - `CertificateIndex` chooses each host's certificate, and `AcmeDirectory` says which hosts one can
 ///   be ordered for. The extension of `OrderRecord` has the back-off.
 /// - `ClusterView.domainStatuses` says how each domain is doing.
 ///
 /// Invariants:
-/// - A host belongs to one namespace, and the one that has it keeps it while a unit there names it.
+/// - A host belongs to one namespace, and the one that has it keeps it while a unit there names it,
+///   or a deployment may return to such a unit.
 /// - A machine does not cease to be an ingress machine because it is offline.
 /// - No sequence of failures, crashes and requests exceeds Let's Encrypt's limits for one name.
 ///

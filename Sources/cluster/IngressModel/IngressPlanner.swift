@@ -7,19 +7,14 @@ package import Wire
 
 /// Compares the stored domains and ingress machines with those that the records call for.
 package struct IngressPlanner: Sendable {
-    private struct Parsed: Sendable {
-        var versions: [UnitWish]
-        var claims: [DomainClaim]
-    }
-
-    private var parsed: [String: Parsed] = [:]
+    private var claims = ClusterClaims()
 
     package init() {}
 
     /// Whether a change of this key can change the plan.
     package static func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         switch RecordKind(key: key) {
-        case .units, .rollingUpdates: true
+        case .units, .rollingUpdates, .projects: true
         case .machines, .marks, .nodes: !view.ingress.domains.isEmpty
         case .network:
             key == SystemKeys.ingressHead || key == SystemKeys.ingressSettings
@@ -85,13 +80,9 @@ package struct IngressPlanner: Sendable {
         -> [String: DomainRecord]
     {
         let old = view.ingress.domains
-        let all = claims(view)
-        let isHeld = { (claim: DomainClaim) in
-            old[claim.domain.host].map { !$0.rules.isEmpty && $0.namespace == claim.namespace }
-                == true
-        }
+        claims.read(view)
         var (owners, records) = (DomainOwners(), [String: DomainRecord]())
-        for claim in all.filter(isHeld) + all.filter({ !isHeld($0) }) {
+        for claim in claims.ranked(in: view) {
             let refusal = owners.add(claim)
             records[claim.domain.host, default: DomainRecord()].add(claim, refusal: refusal)
         }
@@ -102,23 +93,6 @@ package struct IngressPlanner: Sendable {
             records[host]?.generation = isSame == true ? old[host]?.generation ?? 0 : generation
         }
         return records
-    }
-
-    /// During a rolling update the instances of the previous file keep their domains.
-    private mutating func claims(_ view: ClusterView) -> [DomainClaim] {
-        var current: [String: Parsed] = [:]
-        for (unit, desired) in view.desiredStates {
-            var previous = desired
-            previous.text = view.unfinishedUpdate(of: unit)?.before ?? ""
-            let versions = [desired, previous]
-            current[unit] =
-                parsed[unit].flatMap { $0.versions == versions ? $0 : nil }
-                ?? Parsed(
-                    versions: versions, claims: versions.flatMap { DomainClaim.all(of: unit, $0) })
-        }
-        parsed = current
-        return current.filter { !$0.value.claims.isEmpty }.sorted { $0.key < $1.key }
-            .flatMap(\.value.claims)
     }
 }
 

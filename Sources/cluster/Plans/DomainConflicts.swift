@@ -20,18 +20,10 @@ extension UnitChange {
         let others = IngressUse(
             stored().filter { !changed.contains($0.key) }.sorted { $0.key < $1.key }
                 .compactMap { name, unit in UnitName(exactly: name).map { ($0, unit.spec) } })
-        // A unit that names a host already must stay able to change, even if another names it too.
-        let held = Set(
-            IngressUse(changes.compactMap { one in one.old.map { (one.name, $0.spec) } }).claims
-                .map { "\($0.domain) \($0.namespace)" })
+        let old = IngressUse(changes.compactMap { one in one.old.map { (one.name, $0.spec) } })
         var owners = DomainOwners()
         for claim in others.claims { _ = owners.add(claim) }
-        for claim in new.claims {
-            guard let reason = owners.add(claim),
-                !held.contains("\(claim.domain) \(claim.namespace)")
-            else { continue }
-            return ([], "'\(claim.unit)' cannot have the domain '\(claim.domain)': \(reason)")
-        }
+        if let refusal = owners.add(new.claims, namedBefore: old.claims) { return ([], refusal) }
         guard let claim = new.claims.first ?? others.claims.first,
             let port = new.port ?? others.port
         else { return ([], nil) }

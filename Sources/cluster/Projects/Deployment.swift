@@ -54,6 +54,22 @@ struct Deployment {
         }
     }
 
+    /// Ends a deployment that has written no unit. What the one that it replaces has written is rolled
+    /// back.
+    mutating func refuse(_ cause: String) {
+        record.cause = cause
+        let isUnchanged = record.services.allSatisfy { service in
+            view.projectUnits[service.unit].map { $0.before == view.state(ofUnit: service.unit) }
+                ?? true
+        }
+        guard isUnchanged else {
+            record.phase = .rollingBack
+            return
+        }
+        record.isRefused = true
+        finish(.rolledBack, unhealthy: []) { [view] in view.desiredStates[$0.unit] == nil }
+    }
+
     /// After a restore, instances beyond the count may run without an assignment. The scheduler
     /// leaves those alone, so the deployment would wait for them in vain.
     private mutating func removeStrays(of service: ProjectService) {

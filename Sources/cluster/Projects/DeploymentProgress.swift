@@ -41,7 +41,8 @@ package struct DeploymentProgress: Equatable {
                 : .failed("project '\(project)' was \(cause) by another command", log: [])
             return
         }
-        rollback = [.rollingBack, .rolledBack].contains(record.phase) ? record.cause : nil
+        let isRolledBack = [.rollingBack, .rolledBack].contains(record.phase) && !record.isRefused
+        rollback = isRolledBack ? record.cause : nil
         guard record.isActive else {
             outcome = DeploymentProgress.outcome(of: project, record)
             return
@@ -56,6 +57,10 @@ package struct DeploymentProgress: Equatable {
             return .failed(
                 "project '\(project)' is deployed, but what was failing before still is: "
                     + record.unhealthy, log: [])
+        }
+        guard !record.isRefused else {
+            return .failed(
+                "cannot deploy '\(project)': \(record.cause). No service was changed", log: [])
         }
         let result =
             record.services.isEmpty

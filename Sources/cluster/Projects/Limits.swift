@@ -6,6 +6,8 @@ enum Limits {
     static let startedDependency = Instant.Span.seconds(10)
     /// The least time that an updated instance gets to pass its container's check.
     static let shortestCheck = Instant.Span.seconds(30)
+    /// The domains whose state a project's record has.
+    static let reportedDomains = 200
     /// Characters of a secret's name before its version.
     static let secretStem = 42
     /// The most instances without an assignment that one step of a deployment removes.

@@ -1,5 +1,6 @@
 package import Base
 package import ClusterModel
+internal import IngressModel
 internal import Records
 package import Wire
 
@@ -39,18 +40,21 @@ package struct ProjectController {
         let earlier = exchange(&timers, with: [:])
         guard !active.isEmpty else { return [] }
         let judge = ServiceJudge(view, isLeader: true)
+        let refusals = view.domainRefusals()
         return active.compactMap { name, record in
             let key = "\(name)/\(record.id)/\(record.phase)"
             var deployment = Deployment(
                 ProjectKeys(project: name), record, view, judge, earlier[key] ?? [:], at: now,
                 time: time)
-            deployment.advance()
+            if let cause = refusals[name] { deployment.refuse(cause) } else { deployment.advance() }
             timers[key] = deployment.timers
             guard var next = deployment.result, next != record || !deployment.operations.isEmpty
             else {
                 return deployment.result == nil ? step(name, nil, deployment, view) : nil
             }
             if next.phase != record.phase { next.since = time.nanoseconds }
+            next.domains = view.domainReport(ofProject: name, at: time)
+            next.changedRevision = 0
             return step(name, next, deployment, view)
         }
     }

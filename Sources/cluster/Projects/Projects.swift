@@ -10,12 +10,13 @@
 /// Invariants:
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
+/// - A deployment that wants a domain of another namespace writes no unit.
 /// - A rollback starts no job, and no service that had ended.
 /// - A unit never runs beside the one whose volumes or ports it takes over.
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
-/// `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
+/// `IngressModel`, `UnitFiles`, `Wire`, `Base`. Never: the store, files, clocks.
 internal import Base
 package import ClusterModel
 internal import Records
@@ -65,6 +66,7 @@ extension ProjectRecord {
         case .deploying: "version \(version) is being deployed"
         case .deployed: services.isEmpty ? "it is down" : "version \(version) is deployed"
         case .rollingBack: "version \(version) is being rolled back: \(cause)"
+        case .rolledBack where isRefused: "version \(version) was refused: \(cause)"
         case .rolledBack: "version \(version) was rolled back: \(cause)\(lastingEffects)"
         case .removing: "it is being removed"
         case .unrecognized: "a later release is changing it"

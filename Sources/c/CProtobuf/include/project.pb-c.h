@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Project__ServiceDependency Martlet__Project__ServiceDependency;
 typedef struct Martlet__Project__ProjectService Martlet__Project__ProjectService;
 typedef struct Martlet__Project__ProjectRecord Martlet__Project__ProjectRecord;
+typedef struct Martlet__Project__ProjectDomain Martlet__Project__ProjectDomain;
 typedef struct Martlet__Project__ProjectUnitState Martlet__Project__ProjectUnitState;
 typedef struct Martlet__Project__ProjectUnit Martlet__Project__ProjectUnit;
 typedef struct Martlet__Project__MountEntry Martlet__Project__MountEntry;
@@ -193,10 +194,49 @@ struct  Martlet__Project__ProjectRecord
    */
   size_t n_completed;
   char **completed;
+  /*
+   * The deployment was refused for `cause`, and has changed no unit. The phase is ROLLED_BACK.
+   */
+  protobuf_c_boolean is_refused;
+  /*
+   * The leading scheduler keeps these up to date, for the roles that cannot read the ingress.
+   */
+  size_t n_domains;
+  Martlet__Project__ProjectDomain **domains;
+  /*
+   * If only `domains` has changed since, the record's mod revision before that; otherwise 0.
+   */
+  int64_t changed_revision;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0 }
+
+
+/*
+ * How one domain of a project is doing.
+ */
+struct  Martlet__Project__ProjectDomain
+{
+  ProtobufCMessage base;
+  char *url;
+  /*
+   * Why a browser cannot use it, as in "is not served: REASON". Empty if it can, or is not meant to.
+   */
+  char *trouble;
+  /*
+   * Waiting is expected to change nothing more.
+   */
+  protobuf_c_boolean is_settled;
+  protobuf_c_boolean is_self_signed;
+  /*
+   * No instance of its services is to run.
+   */
+  protobuf_c_boolean is_stopped;
+};
+#define MARTLET__PROJECT__PROJECT_DOMAIN__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_domain__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0 }
 
 
 /*
@@ -342,6 +382,25 @@ Martlet__Project__ProjectRecord *
 void   martlet__project__project_record__free_unpacked
                      (Martlet__Project__ProjectRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Project__ProjectDomain methods */
+void   martlet__project__project_domain__init
+                     (Martlet__Project__ProjectDomain         *message);
+size_t martlet__project__project_domain__get_packed_size
+                     (const Martlet__Project__ProjectDomain   *message);
+size_t martlet__project__project_domain__pack
+                     (const Martlet__Project__ProjectDomain   *message,
+                      uint8_t             *out);
+size_t martlet__project__project_domain__pack_to_buffer
+                     (const Martlet__Project__ProjectDomain   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__ProjectDomain *
+       martlet__project__project_domain__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__project_domain__free_unpacked
+                     (Martlet__Project__ProjectDomain *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Project__ProjectUnitState methods */
 void   martlet__project__project_unit_state__init
                      (Martlet__Project__ProjectUnitState         *message);
@@ -429,6 +488,9 @@ typedef void (*Martlet__Project__ProjectService_Closure)
 typedef void (*Martlet__Project__ProjectRecord_Closure)
                  (const Martlet__Project__ProjectRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Project__ProjectDomain_Closure)
+                 (const Martlet__Project__ProjectDomain *message,
+                  void *closure_data);
 typedef void (*Martlet__Project__ProjectUnitState_Closure)
                  (const Martlet__Project__ProjectUnitState *message,
                   void *closure_data);
@@ -454,6 +516,7 @@ extern const ProtobufCEnumDescriptor    martlet__project__dependency_condition__
 extern const ProtobufCMessageDescriptor martlet__project__service_dependency__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__project_domain__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit_state__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__mount_entry__descriptor;

@@ -305,6 +305,12 @@ package struct ProjectRecord: WireMessage {
     /// The jobs and one-offs that had run, in whole or in part, when the deployment was rolled
     /// back.
     package var completed: [String]
+    /// The deployment was refused for `cause`, and has changed no unit. The phase is ROLLED_BACK.
+    package var isRefused: Bool
+    /// The leading scheduler keeps these up to date, for the roles that cannot read the ingress.
+    package var domains: [ProjectDomain]
+    /// If only `domains` has changed since, the record's mod revision before that; otherwise 0.
+    package var changedRevision: Int64
 
     package init() { self.init(version: 0) }
 
@@ -321,7 +327,10 @@ package struct ProjectRecord: WireMessage {
         secrets: [String] = [],
         id: UInt64 = 0,
         volumes: [String] = [],
-        completed: [String] = []
+        completed: [String] = [],
+        isRefused: Bool = false,
+        domains: [ProjectDomain] = [],
+        changedRevision: Int64 = 0
     ) {
         self.version = version
         self.phase = phase
@@ -336,6 +345,9 @@ package struct ProjectRecord: WireMessage {
         self.id = id
         self.volumes = volumes
         self.completed = completed
+        self.isRefused = isRefused
+        self.domains = domains
+        self.changedRevision = changedRevision
     }
 }
 
@@ -370,6 +382,9 @@ extension ProjectRecord: @unsafe Packed {
         id = unsafe raw.id
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
         completed = unsafe Array(unpacking: raw.completed, raw.n_completed)
+        isRefused = unsafe raw.is_refused != 0
+        domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
+        changedRevision = unsafe raw.changed_revision
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -391,6 +406,73 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.volumes = arena.copy(volumes)
         unsafe raw.n_completed = completed.count
         unsafe raw.completed = arena.copy(completed)
+        unsafe raw.is_refused = isRefused ? 1 : 0
+        unsafe raw.n_domains = domains.count
+        unsafe raw.domains = arena.copy(domains)
+        unsafe raw.changed_revision = changedRevision
+    }
+}
+
+/// How one domain of a project is doing.
+package struct ProjectDomain: WireMessage {
+    package var url: String
+    /// Why a browser cannot use it, as in "is not served: REASON". Empty if it can, or is not meant
+    /// to.
+    package var trouble: String
+    /// Waiting is expected to change nothing more.
+    package var isSettled: Bool
+    package var isSelfSigned: Bool
+    /// No instance of its services is to run.
+    package var isStopped: Bool
+
+    package init() { self.init(url: "") }
+
+    package init(
+        url: String = "",
+        trouble: String = "",
+        isSettled: Bool = false,
+        isSelfSigned: Bool = false,
+        isStopped: Bool = false
+    ) {
+        self.url = url
+        self.trouble = trouble
+        self.isSettled = isSettled
+        self.isSelfSigned = isSelfSigned
+        self.isStopped = isStopped
+    }
+}
+
+extension ProjectDomain {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectDomain: @unsafe Packed {
+    package static var name: StaticString { "ProjectDomain" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectDomain>) {
+        unsafe martlet__project__project_domain__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__ProjectDomain) {
+        self.init()
+        url = unsafe String(unpacking: raw.url)
+        trouble = unsafe String(unpacking: raw.trouble)
+        isSettled = unsafe raw.is_settled != 0
+        isSelfSigned = unsafe raw.is_self_signed != 0
+        isStopped = unsafe raw.is_stopped != 0
+    }
+
+    package func pack(into raw: inout Martlet__Project__ProjectDomain, _ arena: MessageArena) {
+        unsafe raw.url = arena.copy(url)
+        unsafe raw.trouble = arena.copy(trouble)
+        unsafe raw.is_settled = isSettled ? 1 : 0
+        unsafe raw.is_self_signed = isSelfSigned ? 1 : 0
+        unsafe raw.is_stopped = isStopped ? 1 : 0
     }
 }
 
