@@ -244,7 +244,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
-                "Readiness", "ImageCatalog", "Containers",
+                "Readiness", "ImageCatalog", "Containers", "IngressModel",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -347,12 +347,15 @@ let package = Package(
             [
                 "Scheduling", "Projects", "RolloutEngine", "VolumeControl", "NetworkAllocation",
                 "IngressModel", "ImageCatalog", "Timeline", "Problems", "Placement", "Records",
+                "NetworkModel",
                 "ClusterModel", "Volumes", "Wire", "Base",
             ]),
         library(
             "scheduler/Fleet",
             ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
-        library("scheduler/Compose", ["Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
+        library(
+            "scheduler/Compose",
+            ["NetworkModel", "Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
         library(
             "scheduler/VolumeFiles",
             [
@@ -489,8 +492,7 @@ let package = Package(
         library(
             "cli/ComposeCommands",
             [
-                "Compose", "Projects", "ImageCatalog", "IngressModel", "Problems", "Plans",
-                "Tickets",
+                "Compose", "Projects", "ImageCatalog", "Problems", "Plans", "Tickets",
                 "VolumeControl", "VolumeFiles", "Volumes",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
@@ -658,7 +660,7 @@ let package = Package(
             "ProjectsTests",
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
-                "ImageCatalog", "Base",
+                "Base", "ImageCatalog", "IngressModel", "NetworkModel",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),

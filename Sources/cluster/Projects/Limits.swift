@@ -10,6 +10,8 @@ enum Limits {
     /// only a machine can have.
     static let pullingMachines = 2
     static let localImageMachines = 8
+    /// The domains whose state a project's record has.
+    static let reportedDomains = 200
     /// Characters of a secret's name before its version.
     static let secretStem = 42
     /// The most instances without an assignment that one step of a deployment removes.
