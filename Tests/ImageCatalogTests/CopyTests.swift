@@ -76,6 +76,17 @@ import Wire
         #expect(try cluster.push(image(10), as: "shop:2").end == .done(copies: 2))
     }
 
+    @Test mutating func aFailedFetchIsRepeatedTwice() throws {
+        cluster = TestCluster("m1", "w1")
+        for number: UInt8 in [10, 20] {
+            cluster.failingFetches = 2
+            #expect(try cluster.push(image(number), as: "shop").end == .done(copies: 2))
+        }
+        cluster.failingFetches = 3
+        let end = try cluster.push(image(30), as: "shop").end
+        #expect(end == .fail("it needs 2 machines ('w1': timed out)"))
+    }
+
     @Test mutating func aPushThatReachesNoMachineEnds() throws {
         let end = try cluster.push(image(10), as: "a", unreachable: ["m1", "m2", "m3"]).end
         guard case .fail(let reason) = end else { throw RequestError.failed("\(end)") }

@@ -47,6 +47,8 @@ struct TestCluster {
     var keepers: [String: BlobKeeper] = [:]
     var now = second(1)
     var fullDisks: Set<String> = []
+    /// So many of the next fetches fail.
+    var failingFetches = 0
 
     init(_ names: String...) { for name in names { start(name) } }
 
@@ -80,7 +82,14 @@ struct TestCluster {
         keepers[name]?.update(view.pushedImages, isComplete: false)
         let plan = keepers[name]!.plan(at: now)
         view.apply(holder(name).key, plan.inventory?.encoded)
-        for blob in plan.fetches { _ = receive(blob, on: name) }
+        for blob in plan.fetches {
+            guard failingFetches == 0 else {
+                failingFetches -= 1
+                keepers[name]?.fetchFailed("timed out", at: now)
+                return
+            }
+            _ = receive(blob, on: name)
+        }
     }
 
     /// Returns the last step, and the blobs that were sent.

@@ -34,6 +34,8 @@ package struct BlobKeeper {
     /// Since when each change has been called for.
     private var waiting: [Change: Instant] = [:]
     private var failure: (reason: String, until: Instant)?
+    /// The fetches that have failed in a row, and when the next one may begin.
+    private var retry: (failures: Int, at: Instant)?
 
     package init(_ holder: BlobHolder, address: String) {
         (self.holder, self.address) = (holder, address)
@@ -58,11 +60,20 @@ package struct BlobKeeper {
 
     /// The blob has arrived, and is verified and synced.
     package mutating func stored(_ blob: BlobID, size: UInt64) {
-        held[blob] = size
+        (held[blob], retry) = (size, nil)
         if named[blob] == nil { released.insert(blob) }
     }
 
     package mutating func lost(_ blob: BlobID) { held[blob] = nil }
+
+    /// The fetch is repeated, and only the last attempt is a failure. Fetches that fail together
+    /// count as one.
+    package mutating func fetchFailed(_ reason: String, at now: Instant) {
+        if let retry, now < retry.at { return }
+        let failures = (retry?.failures ?? 0) + 1
+        retry = (failures % Limits.fetchAttempts, now + Limits.fetchRetry)
+        if failures == Limits.fetchAttempts { failed(reason, isDisk: false, at: now) }
+    }
 
     /// Other machines take this one's place for a while.
     package mutating func failed(_ reason: String, isDisk: Bool, at now: Instant) {
@@ -80,10 +91,12 @@ package struct BlobKeeper {
         for (change, delay) in changes(placement) {
             let since = earlier[change] ?? now
             waiting[change] = since
-            if since + delay <= now {
+            var due = since + delay
+            if case .fetch = change, let retry { due = max(due, retry.at) }
+            if due <= now {
                 perform(change, &plan)
             } else {
-                plan.next = min(plan.next ?? since + delay, since + delay)
+                plan.next = min(plan.next ?? due, due)
             }
         }
         let isNeeded =

@@ -18,6 +18,9 @@ package enum Limits {
     /// A blob whose record has vanished without a deletion is kept for this long, because the store
     /// may yet be restored.
     static let orphanLife = Instant.Span.seconds(86_400)
+    /// A machine gives up after so many failed fetches in a row, with this pause between them.
+    static let fetchAttempts = 3
+    static let fetchRetry = Instant.Span.seconds(1)
     /// A machine takes no blobs for this long after it could not fetch one, or not write one.
     static let fetchPause = Instant.Span.seconds(30)
     static let diskPause = Instant.Span.seconds(300)
@@ -28,7 +31,8 @@ package enum Limits {
     static let batch = 50
 
     /// A push fails if the machines make no copy for this long, plus a second for so many bytes.
-    static let stall = Instant.Span.seconds(30)
+    /// That leaves time to repeat a fetch whose handshake has timed out.
+    static let stall = Instant.Span.seconds(120)
     static let slowestCopy: UInt64 = 1 << 20
     /// How long a load waits for a blob that no machine has, and for one whose holders fail.
     static let missingBlob = Instant.Span.seconds(600)

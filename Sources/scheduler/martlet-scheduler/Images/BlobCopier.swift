@@ -12,6 +12,7 @@ final class BlobCopier {
 
     private let client: Client
     private let files: BlobFiles
+    private let connections: HolderConnections
     /// When each machine last failed. Such machines are asked last.
     private var failures: [String: Instant] = [:]
 
@@ -20,7 +21,11 @@ final class BlobCopier {
     private static let longTimeout = Instant.Span.seconds(60)
     private static let failureMemory = Instant.Span.seconds(300)
 
-    init(_ client: Client, _ files: BlobFiles) { (self.client, self.files) = (client, files) }
+    init(_ client: Client, _ files: BlobFiles) {
+        (self.client, self.files, connections) = (client, files, HolderConnections(client))
+    }
+
+    func close() { connections.close() }
 
     /// The result is the size of the stream.
     func copyLocal(_ blob: BlobID, to destination: BlobDisk.Destination, then: @escaping Then) {
@@ -75,19 +80,21 @@ final class BlobCopier {
         guard let address = try? Address(text), case .host = address else {
             return then(.failure(.unavailable("it has no address")))
         }
-        let (connection, loop) = (client.machine(at: address), client.loop)
+        let (connection, loop) = (connections.take(to: address), client.loop)
         let read: Read = { offset, then in
             connection.fetchBlob(.init(sha256: blob.sha256, offset: offset), within: limit) {
                 then($0.mapError { .unavailable($0.message) })
             }
         }
-        pump(files.begin(blob.sha256, limit: blob.size, to: destination), from: 0, read) { result in
+        pump(files.begin(blob.sha256, limit: blob.size, to: destination), from: 0, read) {
+            [connections] result in
             let close = { loop.nextTurn { connection.close() } }
-            if result == .failure(.damaged) {
+            switch result {
+            case .success: connections.keep(connection)
+            case .failure(.damaged):
                 let request = ImageFetchRequest(sha256: blob.sha256, verify: true)
                 connection.fetchBlob(request, within: limit) { _ in close() }
-            } else {
-                close()
+            case .failure: close()
             }
             then(result)
         }

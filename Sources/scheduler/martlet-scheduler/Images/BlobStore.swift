@@ -201,7 +201,7 @@ final class BlobStore {
             keeper.failed(reason, isDisk: true, at: loop.now)
         case .failure(let error):
             log.warning("cannot fetch the blob \(Hex.text(blob)): \(error.reason)")
-            keeper.failed("cannot fetch a blob: \(error.reason)", isDisk: false, at: loop.now)
+            keeper.fetchFailed("cannot fetch a blob: \(error.reason)", at: loop.now)
         }
         planSoon()
     }
@@ -259,6 +259,7 @@ final class BlobStore {
         retryTimer.take()?.close()
         scrubTimer.take()?.close()
         inventory.close()
+        copier.close()
         files.close()
     }
 }
