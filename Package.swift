@@ -447,11 +447,12 @@ let package = Package(
                 "Base",
                 argumentParser,
             ]),
+        library("cli/ImageBuilds", ["Daemon", "ReleaseBundle", "Base"]),
         library(
             "cli/ClusterQueries",
             [
                 "VolumeControl", "VolumeFiles", "Volumes",
-                "ImageCatalog", "ImageFormat", "Daemon",
+                "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Daemon",
                 "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
@@ -629,6 +630,7 @@ let package = Package(
         tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),
         tests("AttachedFilesTests", ["AttachedFiles", "UnitFiles", "Daemon"]),
+        tests("ImageBuildsTests", ["ImageBuilds"]),
         tests("ImageFormatTests", ["ImageFormat", "ReleaseBundle", "Wire", "Base"]),
         tests(
             "ImageCatalogTests",

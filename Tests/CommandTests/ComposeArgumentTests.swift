@@ -10,6 +10,7 @@ import Testing
         ),
         ("compose -f a logs -f web", "compose logs --file a -f web"),
         ("compose exec -f a web rm -f b", "compose exec --file a web -- rm -f b"),
+        ("compose --progress plain up web", "compose up --progress plain web"),
         ("compose -p up --help", "compose --help"),
     ])
     func optionsMayComeBeforeTheVerb(typed: String, parsed: String) throws {

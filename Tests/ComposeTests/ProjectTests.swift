@@ -41,7 +41,8 @@ import UnitFiles
         let build = try #require(converted.project.builds.first)
         #expect(build.dockerfile == "/home/me/shop/app/Dockerfile" && build.target == "web")
         #expect(
-            build.arguments == ["A=1"] && build.options == ["--no-cache", "--platform=linux/amd64"])
+            build.arguments == ["A=1"] && build.options == ["--no-cache"])
+        #expect(build.platform == "linux/amd64")
     }
 
     @Test func unitsDependOnNeitherTheFolderNorTheLines() throws {

@@ -37,6 +37,33 @@ import Wire
         #expect(find("other@" + blob(10).digest, "") == nil && find("shop:2", "") == nil)
     }
 
+    @Test func aLocalImageIsRecognisedUnderAnyNameOfItsNamespace() {
+        var view = ClusterView()
+        view.add(image(10), as: "web", in: "a")
+        let (records, web, job) = (view.pushedImages, ImageName("web"), ImageName("job"))
+        #expect(records.image(withID: blob(11).digest, named: job, in: "a") == image(10))
+        #expect(records.image(withID: blob(11).digest, named: web, in: "b") == nil)
+        #expect(records.keeps(image(10), as: [web], in: "a"))
+        #expect(!records.keeps(image(10), as: [web, job], in: "a"))
+        #expect(!records.keeps(image(20), as: [web], in: "a"))
+        var unused = image(10)
+        unused.unusedSince = 1
+        view.add(unused, as: "web", in: "a")
+        #expect(!view.pushedImages.keeps(image(10), as: [web], in: "a"))
+    }
+
+    @Test(arguments: [
+        ([], ["amd64"]), (["arm64"], ["arm64"]), (["arm64", "", "arm64"], ["arm64", "amd64"]),
+        (["arm64", "", "amd64"], ["amd64", "arm64"]),
+    ])
+    func theMostCommonArchitectureComesFirst(published: [String], expected: [String]) {
+        var view = ClusterView()
+        for (number, name) in published.enumerated() {
+            view.machines["m\(number)"] = MachineRecord(architecture: name)
+        }
+        #expect(view.architectures == expected)
+    }
+
     @Test func aRecordCannotClaimAnotherDigest() {
         var records = ImageRecords()
         records.images[ImageName("shop").imageKey(blob(10).digest, in: "")] = image(20)

@@ -34,7 +34,11 @@ def descriptor(kind, blob, **more):
 def archive(name, version, filler=0, as_list=False):
     """Writes a gzipped OCI archive of BusyBox and a layer with the version. Returns its path and the digest."""
     top = tar({"app/version": version.encode(), "filler": random.Random(version).randbytes(filler)})
-    root, blobs = registry.image(top, {"Cmd": ["sleep", "999"]}, [BASE])
+    return pack(name, version, *registry.image(top, {"Cmd": ["sleep", "999"]}, [BASE]), as_list)
+
+
+def pack(name, version, root, blobs, as_list=False):
+    """The same for any manifest and its blobs."""
     kind = "manifest.v1+json"
     if as_list:
         platform = {"os": "linux", "architecture": json.loads(blobs[0])["architecture"]}
@@ -52,4 +56,4 @@ def builder_environment():
     """The variables with which buildah keeps its images in the rig's folder, which can hold an overlay."""
     path, folder = FOLDER / "storage.conf", rig_folder() / "builder"
     path.write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{folder}/graph"\nrunroot = "{folder}/run"\n')
-    return {"CONTAINERS_STORAGE_CONF": str(path), "MARTLET_BUILDER": "buildah"}
+    return {"CONTAINERS_STORAGE_CONF": str(path), "MARTLET_BUILDER": "buildah", "XDG_CACHE_HOME": str(FOLDER / "cache")}

@@ -5,7 +5,7 @@
 /// - `resolveMachine` and `unitName` turn arguments into names.
 /// - `planned` turns the refusal of a plan into the command's error.
 /// - `commit` changes keys that nobody else has changed, and records who asked for it.
-/// - `ImagePush` builds images with the local tool, and sends them to the cluster.
+/// - `ImagePush` builds the images that have changed with the local tool, and sends them to the cluster.
 /// - `JournalPrinter` and `RemoteCommand` are the logs and the exec of units and of Compose services.
 /// - `OperationRunner` waits for an operation of the cluster layer.
 /// - `JoinPortClient` and `RotationFiles` are what a recovery shares with a rotation of the CA.

@@ -7,6 +7,7 @@ internal import CommandBase
 package enum ComposeArguments {
     private static let names = [
         "--file", "-p", "--project-name", "--env-file", "--profile", "--project-directory",
+        "--progress",
     ]
 
     /// `start` is the index of the word "compose".

@@ -43,6 +43,13 @@ package struct ComposeOptions: ParsableArguments {
             valueName: "directory"))
     package var projectDirectory: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "How builds are shown. 'plain' prints the builder's output, and 'quiet' nothing. "
+                + "The others show its current step, and its output if it fails.",
+            valueName: "style"))
+    package var progress = ProgressChoice.auto
+
     package init() {}
 
     /// Reads the project, and prints its warnings. The profiles of `services` are active too.
@@ -76,6 +83,11 @@ package struct ComposeOptions: ParsableArguments {
         request.directory = projectDirectory
         return request
     }
+}
+
+/// The values of Docker's `--progress`.
+package enum ProgressChoice: String, CaseIterable, ExpressibleByArgument, Sendable {
+    case auto, tty, plain, json, quiet
 }
 
 /// Prints all messages of a failure but the last, which becomes the command's error.

@@ -33,6 +33,8 @@ package struct ComposeUpVerb: Verb {
     package var services: [String] = []
     @Flag(help: "Print the changes without making them. Nothing is built.")
     package var dryRun = false
+    @Flag(help: "Run the builder also for the images whose files have not changed.")
+    package var build = false
     @Flag(help: "Use the images that were pushed before, instead of building them.")
     package var noBuild = false
     @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
@@ -50,7 +52,6 @@ package struct ComposeUpVerb: Verb {
     package var onConflict: MountMerge.Choice?
     /// Docker's flags for what this command does anyway.
     @Flag(name: [.short, .long], help: .hidden) package var detach = false
-    @Flag(help: .hidden) package var build = false
     @Flag(help: .hidden) package var wait = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -61,6 +62,7 @@ package struct ComposeUpVerb: Verb {
         let client = ProjectClient(project.name, session)
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
+        draft.buildOptions = .init(isForced: build, progress: self.project.progress)
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
         try confirm(preview, session)

@@ -13,6 +13,7 @@ internal import Wire
 /// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
 struct DeploymentDraft {
     var removesOrphans = false
+    var buildOptions = ProjectBuilds.Options()
     /// The services in whose volumes files are edited.
     var edited: Set<String> = []
     /// Those of the services to deploy, as of the last plan.
@@ -54,32 +55,10 @@ struct DeploymentDraft {
         for (service, name) in project.pulledImages where selected.contains(service) {
             images[service] = try push.find(name)
         }
-        var built: [(recipe: ImagePush.Build, name: String)] = []
-        for build in project.builds where selected.contains(build.service) {
-            let name = project.imageName(of: build)
-            guard building else {
-                images[build.service] = try push.find(name)
-                if images[build.service] != nil || mayBeMissing { continue }
-                throw .failed(
-                    "the cluster has no image '\(name)' for '\(build.service)'. Leave out --no-build"
-                )
-            }
-            let recipe = ImagePush.Build(build)
-            let outcome: ImagePush.Outcome
-            if let same = built.first(where: { $0.recipe == recipe }) {
-                outcome = try push.push(local: same.name, as: name)
-            } else {
-                session.note("building '\(build.service)'")
-                outcome = try push.build(recipe, as: name)
-                built.append((recipe, name))
-            }
-            session.note("pushed '\(name)': \(outcome.summary)")
-            images[build.service] = outcome.reference
-            let volumes = push.volumes(ofLocal: built.first { $0.recipe == recipe }?.name ?? name)
-            for warning in project.warnings(aboutImageVolumes: volumes, of: build.service) {
-                session.note("warning: \(warning)")
-            }
-        }
+        let builds = ProjectBuilds(project, only: selected, push, session)
+        let built =
+            try building ? builds.build(buildOptions) : builds.find(mayBeMissing: mayBeMissing)
+        images.merge(built) { $1 }
     }
 
     /// Pushes the large paths that are only read, unless the cluster has the same files.
@@ -173,15 +152,5 @@ extension DeploymentRequest.Service {
             unit.service, unit: unit.name, text: unit.text, dependencies: dependencies,
             restartsWith: unit.dependencies.filter(\.restarts).map(\.service),
             externalVolumes: unit.externalVolumes)
-    }
-}
-
-extension ImagePush.Build {
-    fileprivate init(_ build: ComposeBuild) {
-        self.init(
-            context: build.context,
-            dockerfile: build.inlineDockerfile.map { .inline($0) }
-                ?? build.dockerfile.map { .path($0) } ?? .standard,
-            arguments: build.arguments, target: build.target, options: build.options)
     }
 }

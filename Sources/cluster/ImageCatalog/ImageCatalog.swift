@@ -43,6 +43,11 @@ extension PushedImage {
     }
 
     package var size: UInt64 { blobs.reduce(0) { $0 &+ $1.size } }
+
+    /// podman and docker know an image by the digest of its config or by its own.
+    package func hasID(_ id: String) -> Bool {
+        root.digest == id || platforms.map(\.config?.digest) == [id]
+    }
 }
 
 /// An image with its key.
@@ -81,17 +86,21 @@ extension ImageRecords {
         return nil
     }
 
-    /// The image that podman or docker knows by this ID. They use the digest of its config or its own.
+    /// The image that podman or docker knows by this ID, under any name. It prefers `name`, so that
+    /// the digest stays.
     package func image(withID id: String, named name: ImageName, in namespace: String)
         -> PushedImage?
     {
-        let same = stored.filter {
-            $0.key.namespace == namespace && $0.name.repository == name.repository
-                && ($0.content.root.digest == id
-                    || $0.content.platforms.map(\.config?.digest) == [id])
-        }
+        let all = stored.filter { $0.key.namespace == namespace && $0.content.hasID(id) }
+        let same = all.filter { $0.name.repository == name.repository }
         let tagged = tags[name.tagKey(in: namespace)]
-        return (same.first { $0.name.digest == tagged } ?? same.first)?.content
+        return (same.first { $0.name.digest == tagged } ?? same.first ?? all.first)?.content
+    }
+
+    /// Whether each of the names is a tag of this image, and none waits for its collection.
+    package func keeps(_ image: PushedImage, as names: [ImageName], in namespace: String) -> Bool {
+        names.map { find($0, exactlyIn: namespace)?.content }
+            .allSatisfy { $0?.root == image.root && $0?.unusedSince == 0 }
     }
 
     /// Gives an image that waits for its collection another hour. Nil if it does not wait.

@@ -9,6 +9,8 @@ package struct ComposeBuild: Equatable, Sendable {
     /// Each is `NAME=VALUE`.
     package let arguments: [String]
     package let target: String?
+    /// Such as "linux/arm64". Nil leaves it to the cluster.
+    package private(set) var platform: String?
     /// More words for `podman build`, `buildah build` or `docker build`, such as `--label=a=b`.
     package private(set) var options: [String] = []
     /// The service's `image`.
@@ -52,7 +54,7 @@ package struct ComposeBuild: Equatable, Sendable {
         }
         options = try ComposeBuild.options(node) + ComposeBuild.secrets(node, project)
         let platforms = try owner.node["platform"].map { [$0] } ?? node.items("platforms")
-        if let platform = platforms.first { options.append("--platform=\(try platform.text())") }
+        platform = try platforms.first?.text()
         for other in platforms.dropFirst() {
             messages.warn("only the first of 'platforms' is built", at: other.place)
         }

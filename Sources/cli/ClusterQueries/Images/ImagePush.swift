@@ -14,27 +14,27 @@ package final class ImagePush {
     /// The `build:` section of a Compose file.
     package struct Build: Equatable, Sendable {
         package enum Dockerfile: Equatable, Sendable {
-            /// The one that the tool finds in the context.
-            case standard
-            /// It is absolute, or relative to the working directory.
+            /// It is absolute, or relative to a remote context.
             case path(String)
-            case inline(String)
+            case inline([UInt8])
         }
 
         package var context: String
         package var dockerfile: Dockerfile
-        /// Each is "NAME=VALUE", or a name for the value in the environment.
+        /// Each is "NAME=VALUE".
         package var arguments: [String]
         package var target: String?
+        /// Such as "linux/amd64".
+        package var platform: String
         /// More words for the tool's `build` command.
         package var options: [String]
 
         package init(
-            context: String, dockerfile: Dockerfile = .standard, arguments: [String] = [],
-            target: String? = nil, options: [String] = []
+            context: String, dockerfile: Dockerfile, arguments: [String], target: String?,
+            platform: String, options: [String]
         ) {
             (self.context, self.dockerfile, self.arguments) = (context, dockerfile, arguments)
-            (self.target, self.options) = (target, options)
+            (self.target, self.platform, self.options) = (target, platform, options)
         }
     }
 
@@ -50,6 +50,10 @@ package final class ImagePush {
         package let blobs: Int
         /// The machines that have each blob, at the least.
         package let copies: Int
+        /// The cluster had the image under these names, and nothing was written.
+        package var wasThere = false
+
+        package func reference(as name: String) -> String { ImageName(name).reference(to: digest) }
 
         /// Such as "sent 1.2 MB (3 of 7 blobs); kept on 2 machines".
         package var summary: String {
@@ -74,16 +78,34 @@ package final class ImagePush {
         (self.session, self.namespace, isBuild) = (session, namespace ?? "", collectsWhenUnused)
     }
 
-    /// Builds with the local podman, buildah or docker, whose output goes to standard error.
-    package func build(_ build: Build, as name: String) throws(CommandError) -> Outcome {
-        let (wanted, records) = (try ImagePush.name(name), try records())
-        return try push(try tool().build(build, as: name), as: wanted, records)
+    /// Builds with the local podman, buildah or docker, and pushes. Each is skipped if it would change
+    /// nothing, but `isForced` runs the builder.
+    package func build(_ build: Build, as names: [String], isForced: Bool, _ display: BuildDisplay)
+        throws(CommandError) -> Outcome
+    {
+        let (wanted, _) = (try names.map(ImagePush.name), try records())
+        let id = try LocalBuild(build, as: names, try tool(), session)
+            .run(isForced: isForced, display)
+        let records = try records()
+        guard let image = known(id, named: wanted[0], records),
+            records.keeps(image, as: wanted, in: namespace)
+        else { return try push(id, as: wanted, records) }
+        return Outcome(
+            names: wanted.map(\.tagged), digest: image.root.digest,
+            reference: wanted[0].reference(to: image.root.digest), sentBytes: 0, sentBlobs: 0,
+            blobs: image.blobs.count, copies: BlobPlacement(records.inventories).copies(of: image),
+            wasThere: true)
+    }
+
+    /// Those of the machines that are online, the most common first. It is never empty.
+    package func architectures() throws(CommandError) -> [String] {
+        try session.read(ClusterReader([.machines]), "read the machines").view.architectures
     }
 
     /// Pushes an image of the local podman, buildah or docker, under `name` or its own.
     package func push(local image: String, as name: String? = nil) throws(CommandError) -> Outcome {
         let (wanted, records) = (try ImagePush.name(name ?? image), try records())
-        return try push(try tool().id(of: image), as: wanted, records)
+        return try push(try tool().id(of: image), as: [wanted], records)
     }
 
     /// The paths that a local image declares as volumes. Some versions of docker fail if it has none.
@@ -164,19 +186,28 @@ package final class ImagePush {
         return cachedTool!
     }
 
-    /// An image that the cluster has under its ID is saved only if one of its blobs is missing.
-    private func push(_ id: String, as name: ImageName, _ records: ImageRecords)
+    /// The cluster's copy of the local image with this ID.
+    private func known(_ id: String, named name: ImageName, _ records: ImageRecords) -> PushedImage?
+    {
+        let ids = [id, WorkstationCache(session).note(on: id)].compactMap { $0 }
+        return ids.compactMap { records.image(withID: $0, named: name, in: namespace) }
+            .first { BlobPlacement(records.inventories).copies(of: $0) > 0 }
+    }
+
+    /// An image that the cluster has is saved only if one of its blobs is missing.
+    private func push(_ id: String, as names: [ImageName], _ records: ImageRecords)
         throws(CommandError) -> Outcome
     {
-        if let known = records.image(withID: id, named: name, in: namespace),
-            BlobPlacement(records.inventories).copies(of: known) > 0
-        {
-            return try upload(known, as: [name]) { () throws(CommandError) in
+        if let known = known(id, named: names[0], records) {
+            return try upload(known, as: names) { () throws(CommandError) in
                 try tool().save(id).blobs
             }
         }
         let archive = try tool().save(id)
-        return try upload(archive.images[0].content, as: [name]) { archive.blobs }
+        let image = archive.images[0].content
+        // podman and buildah convert an OCI image when they save it, and it then has another ID.
+        if !image.hasID(id) { WorkstationCache(session).keep(image.root.digest, on: id) }
+        return try upload(image, as: names) { archive.blobs }
     }
 
     private func upload(

@@ -7,8 +7,8 @@ internal import Glibc
 struct LocalProgram {
     private let words: [String]
     private let session: CommandContext
-    /// The program's standard error is shown, instead of being kept for the error.
-    var showsErrors = false
+    /// Gets the program's standard error, whose last line is also kept for the error.
+    var onErrors: ([UInt8]) -> Void = { _ in }
     var environment: [(String, String)] = []
 
     /// Bytes of standard error that are kept, from its end.
@@ -30,7 +30,7 @@ struct LocalProgram {
         let program = Child.Program(
             words[0], Array(words.dropFirst()),
             environment: session.environment(adding: environment),
-            output: .piped, errors: showsErrors ? .ours : .piped)
+            output: .piped, errors: .piped)
         var (exit, failure) = (Child.Exit?.none, CommandError?.none)
         let child: Child
         do { child = try Child.start(on: session.loop, program) { exit = $0 } } catch {
@@ -38,9 +38,10 @@ struct LocalProgram {
         }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
-        var (errors, open) = ([UInt8](), showsErrors ? 1 : 2)
+        var (errors, open) = ([UInt8](), 2)
         let onEnd = { open -= 1 }
         follow(child.errors, onEnd: onEnd) {
+            onErrors($0)
             errors = Array((errors + $0).suffix(LocalProgram.errorBytes))
         }
         follow(child.output, onEnd: onEnd) { bytes in
