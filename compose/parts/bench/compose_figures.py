@@ -1,17 +1,22 @@
 """Times the sample application on three rig nodes, under Martlet and under Docker Swarm.
 
-Both get Tests/Application/compose.yaml with the same images, which every node has pulled before. The database is on
-n1, and the cache on another node, which is crashed.
+Both get Tests/Application/compose.yaml, twice on new nodes. First it has images that every node has pulled before.
+The database is on n1, and the cache on another node, which is crashed. Then it has its `build` sections, and is
+deployed again without a change and with one.
 """
 
 import argparse
+import contextlib
 import json
+import os
 import pathlib
+import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from typing import Any, Protocol
 
 import yaml  # type: ignore[import-untyped]
@@ -38,6 +43,24 @@ while time.monotonic() < deadline:
 else:
     raise SystemExit("the application does not answer")
 """
+# Runs in a container beside the web tier, and logs the time and the answer of each request. A failed one has null.
+CLIENT = """
+import json, random, socket, time, urllib.request
+with open("/tmp/answers", "w", buffering=1) as log:
+    while True:
+        try:
+            address = random.choice(socket.gethostbyname_ex("web")[2])
+            with urllib.request.urlopen(f"http://{address}:8080/", timeout=2) as answer:
+                greeting = json.load(answer)
+        except Exception:
+            greeting = None
+        print(json.dumps([time.time(), greeting]), file=log)
+        time.sleep(0.05)
+"""
+# The line of images/web/server.py that is changed. Each new replica has its own greeting.
+OLD_GREETING = "Hello from the shop"
+CHANGE = (f'"{OLD_GREETING}"', '"Welcome from " + os.urandom(8).hex()')
+FAILURES = "a changed line, failed requests"
 
 Project = dict[str, Any]
 
@@ -73,6 +96,18 @@ def sample_project() -> Project:
     return project
 
 
+def built_project() -> Project:
+    """The whole application with its `build` sections, and a container for CLIENT."""
+    project: Project = yaml.safe_load((APPLICATION / "compose.yaml").read_text())
+    project["services"]["web"]["deploy"]["update_config"] = {"order": "start-first"}
+    project["services"]["client"] = {
+        "image": f"{REGISTRY}/shop/web:1",
+        "restart": "always",
+        "deploy": {"placement": {"constraints": ["node.hostname == n1"]}},
+    }
+    return project
+
+
 class System(Protocol):
     name: str
     # The nodes' command for containers.
@@ -86,6 +121,15 @@ class System(Protocol):
 
     def up(self) -> None:
         """Returns when the system calls the project healthy."""
+
+    def take_sources(self, folder: pathlib.Path) -> None:
+        """Puts the build context where the system builds."""
+
+    def build_and_up(self, changed: str | None = None) -> None:
+        """Builds all images, or at least that of one service, and deploys them."""
+
+    def await_update(self) -> None:
+        """Returns when the system has ended the update of the web tier."""
 
 
 class Martlet:
@@ -121,12 +165,29 @@ class Martlet:
     def up(self) -> None:
         self.martlet("compose", "up", "-f", self.folder / "compose.yaml")
 
+    def take_sources(self, folder: pathlib.Path) -> None:
+        shutil.copytree(folder, self.folder / "images", dirs_exist_ok=True)
+        # The rig's folder can hold an overlay, and is deleted with the nodes.
+        store, settings = pathlib.Path(os.environ["MARTLET_RIG"], "builder"), self.folder / "storage.conf"
+        settings.write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{store}/graph"\nrunroot = "{store}/run"\n')
+        os.environ.update(
+            CONTAINERS_STORAGE_CONF=str(settings), MARTLET_BUILDER="buildah", XDG_CACHE_HOME=str(self.folder / "cache")
+        )
+
+    def build_and_up(self, changed: str | None = None) -> None:
+        self.up()
+
+    def await_update(self) -> None:
+        """`up` has waited for it."""
+
 
 class Swarm:
     name, engine = "Docker Swarm", "docker"
 
     def __init__(self, root: str) -> None:
         self.root = root
+        # The target of each service that is built.
+        self.targets: dict[str, str] = {}
 
     def docker(self, *words: object) -> str:
         return rig("exec", "n1", "docker", *words)
@@ -146,11 +207,15 @@ class Swarm:
 
     def prepare(self, project: Project) -> None:
         del project["name"]
-        for service in project["services"].values():
+        self.targets = {}
+        for name, service in project["services"].items():
+            if "build" in service:
+                self.targets[name] = service.pop("build")["target"]
+                service["image"] = f"{REGISTRY}/built/{self.targets[name]}"
             # Swarm has no order of starts. Its service addresses need IPVS, which the host's kernel may lack.
             service.pop("depends_on", None)
             service.setdefault("deploy", {})["endpoint_mode"] = "dnsrr"
-            if "schedule" in service.pop("x-martlet", {}):
+            if "schedule" in service.pop("x-martlet", {}) or service.get("restart") == "no":
                 service["deploy"]["replicas"] = 0
         write("n1", "/opt/compose.yaml", yaml.safe_dump(project))
         write("n1", "/opt/db-password.txt", "secret\n")
@@ -164,6 +229,21 @@ class Swarm:
             return all(running == wanted for running, wanted in counts)
 
         until("all tasks run", is_running, pause=PAUSE)
+
+    def take_sources(self, folder: pathlib.Path) -> None:
+        archive = subprocess.check_output(["tar", "--create", "--directory", folder, "."])
+        script = "mkdir -p /opt/images && tar --extract --directory /opt/images"
+        subprocess.run([ROOT / "compose" / "rig", "exec", "n1", "sh", "-c", script], input=archive, check=True)
+
+    def build_and_up(self, changed: str | None = None) -> None:
+        for target in [self.targets[changed]] if changed else sorted(set(self.targets.values())):
+            self.docker("build", "--target", target, "--tag", f"{REGISTRY}/built/{target}", "/opt/images")
+            self.docker("push", f"{REGISTRY}/built/{target}")
+        self.up()
+
+    def await_update(self) -> None:
+        state = ("service", "inspect", "--format", "{{json .UpdateStatus}}", "shop_web")
+        until("the update has ended", lambda: '"completed"' in self.docker(*state), pause=PAUSE)
 
 
 def containers(system: System, service: str, nodes: list[str]) -> list[tuple[str, str]]:
@@ -181,7 +261,7 @@ def cache_images(system: System, project: Project, layers: str, folder: pathlib.
     push = ("outside", sys.executable, APPLICATION / "push.py", REGISTRY, layers)
     until("the registry has the images", lambda: rig(*push) == "", retry_on=(RuntimeError,))
     for node in ADDRESSES:
-        for image in sorted({service["image"] for service in project["services"].values()}):
+        for image in sorted({service["image"] for service in project["services"].values() if "image" in service}):
             rig("exec", node, system.engine, "pull", "--quiet", image)
 
 
@@ -209,18 +289,75 @@ def time_crash(system: System, replicas: int) -> dict[str, float]:
     }
 
 
-def measure(system: System, layers: str) -> dict[str, float]:
-    """One round on new nodes."""
-    project = sample_project()
+def time_unchanged(system: System) -> dict[str, float]:
+    began = time.monotonic()
+    system.build_and_up()
+    return {"up without a change": time.monotonic() - began}
+
+
+def time_change(system: System, sources: pathlib.Path, replicas: int) -> dict[str, float]:
+    """The change has arrived when so many new replicas have answered, and no old one does any more."""
+    [(node, client)] = containers(system, "client", ["n1"])
+
+    def answers() -> list[tuple[float, str | None]]:
+        lines = rig("exec", node, system.engine, "exec", client, "cat", "/tmp/answers").split("\n")[:-1]
+        return [tuple(json.loads(line)) for line in lines]
+
+    def arrivals() -> list[float]:
+        first = {text: at for at, text in reversed(answers()) if text not in (None, OLD_GREETING)}
+        return sorted(first.values())
+
+    rig("exec", node, system.engine, "exec", "--detach", client, "python3", "-c", CLIENT)
+    until("the client is answered", lambda: any(text for _, text in answers()), retry_on=(RuntimeError,))
+    code = sources / "web" / "server.py"
+    code.write_text(code.read_text().replace(*CHANGE))
+    system.take_sources(sources)
+    began = time.time()
+    system.build_and_up("web")
+    # These questions are rare, to leave the processors to the update. The client's log has the times.
+    until("each new replica has answered", lambda: len(arrivals()) >= replicas, patience=300, pause=2)
+    system.await_update()
+    until("the old replicas are gone", lambda: len(containers(system, "web", list(ADDRESSES))) == replicas)
+    log = [(at, text) for at, text in answers() if at >= began]
+    ended = max([arrivals()[replicas - 1]] + [at for at, text in log if text == OLD_GREETING])
+    return {"a changed line, until all serve it": ended - began, FAILURES: sum(text is None for _, text in log)}
+
+
+@contextlib.contextmanager
+def new_nodes(system: System, project: Project, layers: str) -> Iterator[pathlib.Path]:
     with tempfile.TemporaryDirectory(prefix="martlet-compose-") as name:
         try:
             rig("down")
             system.boot(pathlib.Path(name))
             cache_images(system, project, layers, pathlib.Path(name))
             system.prepare(project)
-            return time_up(system) | time_crash(system, project["services"]["web"]["deploy"]["replicas"])
+            yield pathlib.Path(name)
         finally:
             rig("down")
+
+
+def measure_start(system: System, layers: str, crashes: bool) -> dict[str, float]:
+    project = sample_project()
+    with new_nodes(system, project, layers):
+        replicas = project["services"]["web"]["deploy"]["replicas"]
+        return time_up(system) | (time_crash(system, replicas) if crashes else {})
+
+
+def measure_changes(system: System, layers: str) -> dict[str, float]:
+    project = built_project()
+    with new_nodes(system, project, layers) as folder:
+        sources = folder / "sources"
+        shutil.copytree(APPLICATION / "images", sources, ignore=shutil.ignore_patterns("base", "__pycache__"))
+        shutil.copytree(layers, sources / "base")
+        system.take_sources(sources)
+        system.build_and_up()
+        return time_unchanged(system) | time_change(system, sources, project["services"]["web"]["deploy"]["replicas"])
+
+
+def summary(title: str, values: list[float]) -> str:
+    if title == FAILURES:
+        return f"{sum(values)} (sum of {', '.join(map(str, values))})"
+    return f"{statistics.median(values):.1f} s (median of {', '.join(f'{seconds:.1f}' for seconds in values)})"
 
 
 def main() -> None:
@@ -229,17 +366,18 @@ def main() -> None:
     parser.add_argument("--layers", required=True, help="the folder that Tests/Application/layers prints")
     parser.add_argument("--image", help="Martlet's disk image")
     parser.add_argument("--docker-root", help="the tree of compose/os/docker-root")
+    parser.add_argument("--no-crash", action="store_true", help="time only the deployments")
     flags = parser.parse_args()
     systems: list[System] = [Martlet(flags.image)] if flags.image else []
     systems += [Swarm(flags.docker_root)] if flags.docker_root else []
     figures: dict[tuple[str, str], list[float]] = {}
     for _ in range(flags.rounds):
         for system in systems:
-            for title, seconds in measure(system, flags.layers).items():
-                figures.setdefault((title, system.name), []).append(seconds)
-    for (title, name), all_seconds in sorted(figures.items()):
-        each = ", ".join(f"{seconds:.1f}" for seconds in all_seconds)
-        print(f"{title}: {name} {statistics.median(all_seconds):.1f} s (median of {each})")
+            found = measure_start(system, flags.layers, not flags.no_crash) | measure_changes(system, flags.layers)
+            for title, value in found.items():
+                figures.setdefault((title, system.name), []).append(value)
+    for (title, name), values in sorted(figures.items()):
+        print(f"{title}: {name} {summary(title, values)}")
 
 
 if __name__ == "__main__":
