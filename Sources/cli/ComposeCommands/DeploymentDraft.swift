@@ -14,6 +14,7 @@ internal import Wire
 /// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
 struct DeploymentDraft {
     var removesOrphans = false
+    var buildOptions = ProjectBuilds.Options()
     /// The services in whose volumes files are edited.
     var edited: Set<String> = []
     /// Those of the services to deploy, as of the last plan.
@@ -56,21 +57,13 @@ struct DeploymentDraft {
     /// With `mayBeMissing`, nothing is pulled, and an image that was never pushed keeps its local name.
     mutating func findImages(building: Bool, mayBeMissing: Bool) throws(CommandError) {
         let wanted = project.images.filter { selected.contains($0.service) }
-        let built = building ? try build() : [:]
+        let push = try ImagePush(session, in: project.name, collectsWhenUnused: true)
+        let builds = ProjectBuilds(project, only: selected, push, session)
+        let built = building ? try builds.build(buildOptions) : [:]
         var resolver = try ImageResolver(client)
         (resolver.policy, resolver.isDryRun) = (pullPolicy, mayBeMissing)
         images = try resolver.resolve(wanted, built: built)
         hasPendingImages = resolver.hasPending
-    }
-
-    private func build() throws(CommandError) -> [String: String] {
-        let push = try ImagePush(session, in: project.name, collectsWhenUnused: true)
-        var images: [String: String] = [:]
-        for build in project.builds where selected.contains(build.service) {
-            images[build.service] = try push.build(.init(build), as: project.imageName(of: build))
-                .reference
-        }
-        return images
     }
 
     /// Ends the wait of the pulled images that these services have got. After a rollback, they then
@@ -190,15 +183,5 @@ extension DeploymentRequest.Service {
             unit.service, unit: unit.name, text: unit.text, dependencies: dependencies,
             restartsWith: unit.dependencies.filter(\.restarts).map(\.service),
             externalVolumes: unit.externalVolumes)
-    }
-}
-
-extension ImagePush.Build {
-    fileprivate init(_ build: ComposeBuild) {
-        self.init(
-            context: build.context,
-            dockerfile: build.inlineDockerfile.map { .inline($0) }
-                ?? build.dockerfile.map { .path($0) } ?? .standard,
-            arguments: build.arguments, target: build.target, options: build.options)
     }
 }

@@ -45,6 +45,7 @@ struct ImageResolver {
             switch source(of: image, built: built[image.builder ?? image.service]) {
             case .deployed(let known): found[image.service] = known
             case .cluster(let reference, let content):
+                if content.unusedSince != 0, !isDryRun { try renew(reference) }
                 if configs[reference] == nil {
                     configs[reference] = try config(of: content, image.name)
                 }
@@ -79,11 +80,17 @@ struct ImageResolver {
         }
     }
 
+    /// The cluster must not collect the image before the deployment names it.
+    private func renew(_ reference: String) throws(CommandError) {
+        _ = try ImagePush(session, in: client.name, collectsWhenUnused: true).find(reference)
+    }
+
     private func unbuilt(_ image: ComposeImage) throws(CommandError) -> ServiceImage {
         guard !isDryRun else { return images.guess(for: image.service, image.name) }
-        throw .failed(
-            "the cluster has no image '\(image.name)' for '\(image.service)'. Deploy "
-                + "'\(image.builder ?? image.service)' without --no-build")
+        let advice =
+            image.builder == image.service
+            ? "Leave out --no-build" : "Deploy '\(image.builder ?? "")' too, without --no-build"
+        throw .failed("the cluster has no image '\(image.name)' for '\(image.service)'. \(advice)")
     }
 
     // MARK: Pulling

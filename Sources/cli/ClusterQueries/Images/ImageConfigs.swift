@@ -13,8 +13,7 @@ extension CommandContext {
     package func config(of image: PushedImage, _ view: ClusterView) throws(CommandError)
         -> ImageConfig
     {
-        let wanted =
-            view.machines.values.map(\.architecture).filter { !$0.isEmpty }.min() ?? "amd64"
+        let wanted = view.architectures.first
         let platform = image.platforms.first { $0.architecture == wanted } ?? image.platforms.first
         guard let blob = platform?.config else { throw .failed("it has no config") }
         var failure = CommandError.failed("no machine that has it is online")
