@@ -20,12 +20,19 @@ package struct MachineShell {
     }
 
     /// `receive` gets the standard output, and returns false to end the command. It may print
-    /// nothing for as long as `silence`.
+    /// nothing for as long as `silence`. `send` gives its input first, and no bytes at the end.
     package func run(
         _ arguments: [String], as purpose: Ticket.Purpose = .shell,
-        silence: Instant.Span = .seconds(1_800), receive: ([UInt8]) -> Bool
+        silence: Instant.Span = .seconds(1_800), send: (() throws -> [UInt8])? = nil,
+        receive: ([UInt8]) -> Bool
     ) throws(CommandError) -> Exit {
         let call = try ShellCall(arguments, purpose, on: self, silence: silence)
+        if let send {
+            while case let bytes = try CommandError.describing(send), !bytes.isEmpty,
+                try call.write(bytes)
+            {}
+            try call.endInput()
+        }
         while case let bytes = try call.read(), !bytes.isEmpty {
             guard receive(bytes) else { throw .failed("the transfer was stopped") }
         }

@@ -6,7 +6,7 @@ internal import EventLoop
 internal import Glibc
 package import Tickets
 internal import UserOperations
-internal import Wire
+package import Wire
 
 /// A command on a machine, with our terminal or our pipes as its own.
 package final class RemoteCommand {
@@ -42,11 +42,13 @@ package final class RemoteCommand {
         return Window(columns: UInt32(clamping: size.columns), rows: UInt32(clamping: size.rows))
     }
 
-    /// Its exit code is ours.
-    package func run(_ purpose: Ticket.Purpose, _ arguments: [String]) throws(CommandError) {
-        let ticket = CallTicket(
-            arguments: arguments,
-            terminal: hasTerminal ? session.variable("TERM") ?? "dumb" : "")
+    /// Its exit code is ours. `options` has those for a container.
+    package func run(
+        _ purpose: Ticket.Purpose, _ arguments: [String], options: CallTicket = CallTicket()
+    ) throws(CommandError) {
+        var ticket = options
+        ticket.arguments = arguments
+        ticket.terminal = hasTerminal ? session.variable("TERM") ?? "dumb" : ""
         if let fault = ticket.fault { throw .usage(fault) }
         let interrupt = Interrupt(session)
         defer { interrupt.close() }

@@ -62,6 +62,11 @@ final class ShellCall {
         return true
     }
 
+    func endInput() throws(CommandError) {
+        try wait { call?.call != nil }
+        call?.call?.end()
+    }
+
     func exit() throws(CommandError) -> MachineShell.Exit {
         try wait { false }
         switch outcome! {

@@ -17,6 +17,9 @@ package struct ComposeNoun: ParsableCommand {
             [
                 ComposeUpVerb.self, ComposeDownVerb.self, ComposeListVerb.self,
                 ComposeLogsVerb.self, ComposeExecVerb.self, ComposeConvertVerb.self,
+                ComposeRunVerb.self, ComposeCopyVerb.self, ComposeStartVerb.self,
+                ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
+                ComposeConfigVerb.self, ComposeProjectsVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

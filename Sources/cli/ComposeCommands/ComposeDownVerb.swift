@@ -29,10 +29,12 @@ package struct ComposeDownVerb: Verb {
     @Flag(help: "Do not ask before volumes are deleted.") package var yes = false
     /// Docker's flag for what this command does anyway.
     @Flag(help: .hidden) package var removeOrphans = false
+    @OptionGroup package var grace: GracePeriodOption
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        grace.warn(session)
         let client = ProjectClient(try project.name(session), session)
         let before = try client.read()
         let services = before.projects[client.name]?.services ?? []

@@ -2,9 +2,11 @@ package import ArgumentParser
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import Plans
 internal import Projects
 internal import Tickets
 internal import UnitFiles
+internal import Wire
 
 package struct ComposeExecVerb: Verb {
     package static let examples = [
@@ -17,19 +19,14 @@ package struct ComposeExecVerb: Verb {
             "exec", "Run a command in a container of a Compose project.",
             more: """
                 The words after the service are the command, with or without '--'. martlet exits \
-                with the command's exit code.
+                with the command's exit code. After 'exec', --user means -u, unless it comes with a \
+                password for the store.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
     @Option(help: "The number of the replica. Default: the first that runs.")
     package var index: Int?
-    @Flag(
-        name: [.customShort("T"), .customLong("no-tty"), .customLong("no-TTY")],
-        help: "Do not allocate a TTY, even on a terminal.")
-    package var noTTY = false
-    /// Docker's flags for what this command does anyway.
-    @Flag(name: .shortAndLong, help: .hidden) package var interactive = false
-    @Flag(name: .shortAndLong, help: .hidden) package var tty = false
+    @OptionGroup package var options: CommandOptions
     @Argument(help: "The name of the service.") package var service: String
     @Argument(parsing: .postTerminator, help: "The command to run. Default: a shell.")
     package var command: [String] = []
@@ -37,19 +34,17 @@ package struct ComposeExecVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        let ticket = try options.ticket(session)
         let client = ProjectClient(try project.name(session), session)
         let view = try client.read()
-        let running = try client.services([service], in: view).flatMap(view.runningInstances)
-        guard
-            let (unit, machine) = running.first(where: {
-                index == nil || Int($0.unit.instance ?? "1") == index
-            })
-        else {
-            let subject = index.map { "replica \($0) of " } ?? ""
-            throw .failed("\(subject)'\(service)' is not running. Try 'martlet compose ps'")
+        let (unit, machine) = try client.replicas(of: service, index: index, in: view)[0]
+        if ticket != CallTicket() {
+            try planned { () throws(PlanRefusal) in
+                try view.requireContainerCalls(on: machine, for: "exec -u, -w or -e")
+            }
         }
         let remote = try RemoteCommand(
-            session, "run a command in '\(unit)'", on: machine, view, wantsTerminal: !noTTY)
-        try remote.run(.exec(unit), command)
+            session, "run a command in '\(unit)'", on: machine, view, wantsTerminal: !options.noTTY)
+        try remote.run(.exec(unit), command, options: ticket)
     }
 }

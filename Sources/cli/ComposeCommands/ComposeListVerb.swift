@@ -19,8 +19,7 @@ package struct ComposeListVerb: Verb {
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
     @Argument(help: "List only these services.") package var services: [String] = []
-    /// Docker's flag for what this command does anyway.
-    @Flag(name: .shortAndLong, help: .hidden) package var all = false
+    @OptionGroup package var listing: ContainerListing
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -28,6 +27,10 @@ package struct ComposeListVerb: Verb {
         let client = ProjectClient(try project.name(session), session)
         let view = try client.read()
         let record = view.projects[client.name] ?? ProjectRecord()
+        guard !listing.isRequested else {
+            let selected = record.services.isEmpty ? [] : try client.services(services, in: view)
+            return try listing.print(selected.flatMap(view.containers), of: client.name, session)
+        }
         if record.services.isEmpty, record.phase == .rolledBack {
             session.note(TerminalText.escape(record.summary))
         }

@@ -46,11 +46,13 @@ package struct ComposeOptions: ParsableArguments {
     package init() {}
 
     /// Reads the project, and prints its warnings. The profiles of `services` are active too.
-    package func load(_ session: CommandContext, services: [String] = []) throws(CommandError)
-        -> ComposeProject
+    package func load(
+        _ session: CommandContext, services: [String] = [], scale: [String: Int] = [:]
+    )
+        throws(CommandError) -> ComposeProject
     {
         var request = request(session)
-        request.services = services
+        (request.services, request.scale) = (services, scale)
         let workstation = try Workstation(session)
         let project = try reporting(session) { () throws(ComposeError) in
             try ComposeProject.load(request, from: workstation)

@@ -24,7 +24,7 @@ package struct ComposeUpVerb: Verb {
                 Builds and pushes the images, and updates the services that have changed, in the \
                 order of 'depends_on'. If a service does not become healthy, the whole project \
                 returns to its previous version. The cluster does this by itself, so the deployment \
-                goes on if the command is interrupted.
+                goes on if the command is interrupted. --wait-timeout is another name for --timeout.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
@@ -37,8 +37,17 @@ package struct ComposeUpVerb: Verb {
     package var noBuild = false
     @Flag(help: "Remove the services that the file no longer has. Their volumes stay.")
     package var removeOrphans = false
+    @Option(
+        help: ArgumentHelp(
+            "Run so many replicas, until the next 'up'. May be repeated.",
+            valueName: "service=count"))
+    package var scale: [String] = []
+    @Flag(help: "Deploy the named services without their dependencies.") package var noDeps = false
+    @Flag(help: "Restart the services, or the named ones, even if they are unchanged.")
+    package var forceRecreate = false
     @Flag(help: "Do not wait for the deployment.") package var noBlock = false
     @Flag(
+        name: .shortAndLong,
         help:
             "Do not ask before a service starts without a volume that it has now, or gets a new one."
     )
@@ -52,15 +61,37 @@ package struct ComposeUpVerb: Verb {
     @Flag(name: [.short, .long], help: .hidden) package var detach = false
     @Flag(help: .hidden) package var build = false
     @Flag(help: .hidden) package var wait = false
+    @OptionGroup package var grace: GracePeriodOption
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         guard !build || !noBuild else { throw .usage("--build and --no-build cannot be combined") }
-        let project = try project.load(session, services: services)
+        grace.warn(session)
+        try deploy(project.load(session, services: services, scale: counts()), session)
+    }
+
+    private func counts() throws(CommandError) -> [String: Int] {
+        var counts: [String: Int] = [:]
+        for word in scale {
+            let parts = word.split(separator: "=", omittingEmptySubsequences: false)
+            guard parts.count == 2, let count = UInt16(parts[1]) else {
+                throw .usage("invalid --scale '\(word.printable)': expected SERVICE=COUNT")
+            }
+            counts[String(parts[0])] = Int(count)
+        }
+        return counts
+    }
+
+    /// With `isSilent`, it leaves standard output to another command, and does not wait for domains.
+    func deploy(_ project: ComposeProject, _ session: CommandContext, isSilent: Bool = false)
+        throws(CommandError)
+    {
         let client = ProjectClient(project.name, session)
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
+        draft.takesDependencies = !noDeps
+        if forceRecreate { draft.recreated = Set(services.isEmpty ? project.services : services) }
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
         try confirm(preview, session)
@@ -70,7 +101,7 @@ package struct ComposeUpVerb: Verb {
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         try draft.pushFiles(isDryRun: dryRun)
         let plan = try begin(&draft, mounts, client)
-        show(plan, of: project, session)
+        if !isSilent { show(plan, of: project, session) }
         guard !dryRun, !noBlock else {
             if session.isJSON { session.print(json(plan, project.name, [])) }
             return
@@ -86,9 +117,10 @@ package struct ComposeUpVerb: Verb {
         // The first write to a mount may have come after the comparison, and kept the old files.
         let late = try MountDelivery(mounts.latent, client, question)
         if !late.editedServices.isEmpty {
-            draft.named = []
+            (draft.named, draft.recreated) = ([], [])
             try client.follow(begin(&draft, late, client).record)
         }
+        guard !isSilent else { return }
         try showRuns(client, session)
         let domains = try DomainWait(client).run()
         session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))

@@ -13,6 +13,9 @@ internal import Wire
 /// Gathers what a deployment needs from the workstation and the cluster: images, secrets and units.
 struct DeploymentDraft {
     var removesOrphans = false
+    var takesDependencies = true
+    /// The services that restart even if they are unchanged.
+    var recreated: Set<String> = []
     /// The services in whose volumes files are edited.
     var edited: Set<String> = []
     /// Those of the services to deploy, as of the last plan.
@@ -23,7 +26,7 @@ struct DeploymentDraft {
     private var selected: Set<String>
     /// The services that run again if they have ended.
     var named: Set<String>
-    private var secrets: [(name: String, value: [UInt8])] = []
+    private(set) var secrets: [(name: String, value: [UInt8])] = []
     private var images: [String: String] = [:]
     private var localImages: [ComposeConversion.LocalImage] = []
     /// The references of `localImages` by path; nil until they are pushed.
@@ -33,13 +36,16 @@ struct DeploymentDraft {
 
     private var session: CommandContext { client.session }
 
-    init(_ project: ComposeProject, only services: [String], _ client: ProjectClient)
+    init(
+        _ project: ComposeProject, only services: [String], _ client: ProjectClient,
+        readsSecrets: Bool = true
+    )
         throws(CommandError)
     {
         (self.project, self.client) = (project, client)
         selected = Set(services.isEmpty ? project.services : services)
         named = Set(services)
-        for secret in project.secrets {
+        for secret in project.secrets where readsSecrets {
             let value = try reporting(client.session) { () throws(ComposeError) in
                 try project.content(of: secret)
             }
@@ -126,8 +132,8 @@ struct DeploymentDraft {
         request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
-        (request.named, request.edited) = (named, edited)
-        request.select(selected)
+        (request.named, request.edited) = (named, edited.union(recreated))
+        request.select(selected, withDependencies: takesDependencies)
         selected = Set(request.services.map(\.name))
         localVolumes = conversion.localVolumes.filter { !selected.isDisjoint(with: $0.services) }
         localImages = conversion.units.filter { selected.contains($0.service) }.flatMap(
@@ -140,6 +146,18 @@ struct DeploymentDraft {
         }
         try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
         return plan
+    }
+
+    /// The unit of a run. `secrets` has the stored names of the project's.
+    mutating func unit(for run: ComposeRun, secrets: [String: String], _ view: ClusterView)
+        throws(CommandError) -> DeploymentRequest.Service
+    {
+        var inputs = self.inputs(ProjectSecrets(), view)
+        inputs.secrets = secrets
+        return DeploymentRequest.Service(
+            try reporting(session) { [project, inputs] () throws(ComposeError) in
+                try project.convert(run, inputs)
+            })
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {

@@ -160,7 +160,8 @@ struct Deployment {
     private mutating func applyIfDue(_ index: Int) {
         let service = record.services[index]
         guard [.add, .update].contains(service.change), service.step == .notApplied,
-            service.dependencies.allSatisfy(isMet)
+            isStopped(service)
+                ? dependentsHaveStopped(service) : service.dependencies.allSatisfy(isMet)
         else { return }
         for (index, old) in record.services.enumerated()
         where service.replaces.contains(old.unit) && old.step == .notApplied {
@@ -171,6 +172,15 @@ struct Deployment {
         }
         timers[service.unit + Deployment.replacing] = nil
         write(view.projectUnits[service.unit]?.wanted, at: index, as: .applied)
+    }
+
+    private func isStopped(_ service: ProjectService) -> Bool {
+        view.projectUnits[service.unit]?.wanted?.target == UnitTarget.loaded.rawValue
+    }
+
+    private func dependentsHaveStopped(_ service: ProjectService) -> Bool {
+        record.services.filter { $0.dependencies.contains { $0.service == service.name } }
+            .allSatisfy { !isStopped($0) || timers[$0.unit]?.status.isReady == true }
     }
 
     private static let replacing = "/replacing"

@@ -18,7 +18,7 @@ package struct DeploymentProgress: Equatable {
         package var count = 0
 
         package var isDone: Bool {
-            ["healthy", "completed", "scheduled", "removed"].contains(state)
+            ["healthy", "completed", "scheduled", "removed", "stopped"].contains(state)
         }
         package var text: String { "\(service): \(state)" + (detail.isEmpty ? "" : " (\(detail))") }
     }
@@ -90,6 +90,7 @@ package struct DeploymentProgress: Equatable {
             return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
         }
         guard service.change != .keep || !status.isReady else { return nil }
+        guard !status.stops else { return line(status.isReady ? "stopped" : "stopping", "") }
         guard !status.isScheduled else { return line("scheduled", "") }
         let word = service.change == .update && record.phase == .deploying ? "updated" : "healthy"
         let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) \(word)" : ""

@@ -39,12 +39,12 @@ package struct DeploymentRequest {
         (self.project, self.services) = (project, services)
     }
 
-    /// Keeps only these services and what they depend on.
-    package mutating func select(_ names: Set<String>) {
+    /// Keeps only these services and, `withDependencies`, what they depend on.
+    package mutating func select(_ names: Set<String>, withDependencies: Bool = true) {
         let dependencies = Dictionary(services.map { ($0.name, $0.dependencies) }) { first, _ in
             first
         }
-        var (kept, open) = (names, Array(names))
+        var (kept, open) = (names, withDependencies ? Array(names) : [])
         while let name = open.popLast() {
             open += (dependencies[name] ?? []).map(\.service).filter { kept.insert($0).inserted }
         }

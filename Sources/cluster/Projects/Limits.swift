@@ -10,4 +10,6 @@ enum Limits {
     static let secretStem = 42
     /// The most instances without an assignment that one step of a deployment removes.
     static let strays = 16
+    /// The runs of one service at a time.
+    static let oneOffs = 100
 }

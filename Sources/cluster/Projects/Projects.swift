@@ -5,6 +5,7 @@
 /// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
 ///   dependencies, and restores all of them if one does not become healthy.
 /// - `ServiceJudge` says how far a service is, for the controller and for `DeploymentProgress`.
+/// - `ServiceSwitch` starts, stops and restarts services, and `OneOffRun` runs one more container.
 /// - `ProjectRemoval` takes a project down, and `ProjectVolumes` deletes its volumes on request.
 ///
 /// Invariants:

@@ -38,6 +38,8 @@ struct ServiceStatus: Equatable, Sendable {
     var healthy = 0
     var desired = 0
     var isScheduled = false
+    /// The deployment stops it.
+    var stops = false
     /// The automatic restarts of the instances that have the stored file.
     var restarts: UInt64 = 0
     /// The rule of health still lists a crash loop of one of its instances.
@@ -88,6 +90,12 @@ struct ServiceJudge {
         }
         let spec = UnitSpec(desired.text, of: name)
         let count = name.isTemplate ? desired.instanceCount(spec) ?? 0 : 1
+        if expected != nil, desired.target == .loaded {
+            let goal = UnitGoal(UnitChange(name: name, old: nil, new: desired), .stopped)
+            return goal.isReached(in: view)
+                ? ServiceStatus(state: .completed, stops: true)
+                : ServiceStatus(state: .busy, detail: "'\(name)' is stopping", stops: true)
+        }
         guard desired.target == .launched else {
             guard count > 0, expected == nil else {
                 return view.runningInstances(of: service).first.map {

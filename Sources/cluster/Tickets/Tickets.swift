@@ -7,6 +7,7 @@
 ///
 /// - `Ticket` is a ticket's key: its purpose, its machine and a random ID.
 /// - `ContainerToolProbe` finds the commands that are meant for the host of a unit's container.
+/// - `ContainerProcess` describes a command in a container, and `FileCopy` where a copy goes.
 /// - `DetachSequence` detects the key sequence that leaves an unresponsive terminal.
 ///
 /// Invariants:
@@ -22,6 +23,18 @@ package import Wire
 
 /// Where a ticket lies, and so what it is for.
 package struct Ticket: Equatable, Sendable {
+    /// What is done with a unit's container. All but `attach` take its path as their argument.
+    package enum ContainerAction: String, Sendable {
+        /// Starts the container of a `martlet compose run`, with the session's input and output.
+        case attach
+        /// Prints a `PathKind`.
+        case stat
+        /// Prints a tar archive.
+        case read
+        /// Unpacks a tar archive into a directory.
+        case write
+    }
+
     package enum Purpose: Equatable, Sendable {
         case journal(UnitName)
         case exec(UnitName)
@@ -29,6 +42,8 @@ package struct Ticket: Equatable, Sendable {
         /// A command beside a unit's main process, outside its container. The container's runtime
         /// usually runs as root, so the key lies among those of `shell`.
         case execOnHost(UnitName)
+        /// The key lies among those of `exec`.
+        case container(UnitName, ContainerAction)
 
         /// The parts of the key before the ID.
         fileprivate func keyParts(on machine: String) -> [String] {
@@ -37,6 +52,8 @@ package struct Ticket: Equatable, Sendable {
             case .exec(let unit): ["exec", unit.description, machine]
             case .shell: ["shell", machine]
             case .execOnHost(let unit): ["shell", machine, unit.description]
+            case .container(let unit, let action):
+                ["exec", unit.description, machine, action.rawValue]
             }
         }
     }
@@ -65,6 +82,10 @@ package struct Ticket: Equatable, Sendable {
             switch (words[0], words.count) {
             case ("journal", 4): unit(words[1]).map(Purpose.journal)
             case ("exec", 4): unit(words[1]).map(Purpose.exec)
+            case ("exec", 5):
+                ContainerAction(rawValue: words[3]).flatMap { action in
+                    unit(words[1]).map { Purpose.container($0, action) }
+                }
             case ("shell", 3): .shell
             case ("shell", 4): unit(words[2]).map(Purpose.execOnHost)
             default: nil
@@ -95,12 +116,19 @@ extension CallTicket {
         if arguments.count > Limits.arguments {
             return "the command has more than \(Limits.arguments) arguments"
         }
-        if arguments.reduce(0, { $0 + $1.utf8.count }) > Limits.command {
+        let words = arguments + environment + [user, directory]
+        if words.reduce(0, { $0 + $1.utf8.count }) > Limits.command {
             return "the command is longer than \(Limits.command) bytes"
         }
         if arguments.first?.isEmpty == true { return "the command name is empty" }
-        if arguments.contains(where: { $0.utf8.contains(0) }) {
+        if words.contains(where: { $0.utf8.contains(0) }) {
             return "an argument of the command contains a NUL byte"
+        }
+        guard directory.isEmpty || directory.hasPrefix("/") else {
+            return "the working directory must be an absolute path"
+        }
+        if environment.contains(where: { $0.hasPrefix("=") || !$0.utf8.contains(0x3D) }) {
+            return "a variable is not of the form NAME=VALUE"
         }
         let isProper = terminal.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != 0x3D }
         guard isProper, terminal.utf8.count <= Limits.terminal else {

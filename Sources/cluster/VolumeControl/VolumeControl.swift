@@ -6,6 +6,7 @@
 ///   `AutomaticOperations` starts what nobody has to ask for, and `TaskLists` tells the machines.
 /// - `LossUpkeep` records lost data, until `VolumePruning` accepts that.
 ///   `MachineNotes` carries those records over a restore of the store.
+/// - `OneOffUpkeep` deletes the records that `martlet compose run` leaves.
 /// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
 /// - `VolumeWorker` runs on each machine, and orders its tasks. `StandbyImages` orders its pulls.
 /// - `VolumeTargets` says which machines can take a volume.
@@ -78,6 +79,7 @@ package struct VolumeController {
         OperationSteps(draft: draft).run()
         AutomaticOperations(draft: draft).run()
         generations.run()
+        OneOffUpkeep(draft: draft).run()
         TaskLists(draft: draft).write()
         timers = draft.timers.next
         return draft.finish()

@@ -6,6 +6,7 @@
 ///   `Interpolation`, `LongForm` and `Merge`, and follows `extends` and `include`.
 /// - `Service` has what other services must know of one. `ServiceConverter` writes its unit, and
 ///   `BindMounts` decides whether a path of the workstation travels with the unit or is a volume.
+/// - `ComposeRun` changes a service for `martlet compose run`, and `ComposeConfig` prints a project.
 ///
 /// Invariants:
 /// - A file means what it means to Docker Compose; Tests/Differential/compose_config.py compares

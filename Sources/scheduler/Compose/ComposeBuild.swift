@@ -7,7 +7,7 @@ package struct ComposeBuild: Equatable, Sendable {
     package let dockerfile: String?
     package let inlineDockerfile: String?
     /// Each is `NAME=VALUE`.
-    package let arguments: [String]
+    package private(set) var arguments: [String]
     package let target: String?
     /// More words for `podman build`, `buildah build` or `docker build`, such as `--label=a=b`.
     package private(set) var options: [String] = []
@@ -59,6 +59,11 @@ package struct ComposeBuild: Equatable, Sendable {
         for ignored in ComposeBuild.ignored.compactMap({ node[$0] }) {
             messages.warn("'\(ignored.key)' of 'build' has no effect", at: ignored.place)
         }
+    }
+
+    mutating func add(arguments more: [String], options flags: [String]) {
+        arguments += more
+        options += flags.filter { !options.contains($0) }
     }
 
     private static func options(_ node: Node) throws -> [String] {

@@ -49,7 +49,7 @@ package struct ComposeProject {
         name = try ProjectFiles.namespace(of: dockerName)
         directory = scope.directory
         workstation = loader.workstation
-        root = try loader.project(files.paths, scope)
+        root = try loader.project(files.paths, scope).scaled(request.scale)
         scopes = loader.scopes
         let selection = try ServiceSelection(
             root, profiles: files.profiles, named: request.services, loader)
@@ -93,6 +93,11 @@ package struct ComposeProject {
         return found.values.sorted { $0.name < $1.name }
     }
 
+    /// The arguments, as `NAME=VALUE`, override those of the files.
+    package mutating func addToBuilds(arguments: [String], options: [String]) {
+        for index in builds.indices { builds[index].add(arguments: arguments, options: options) }
+    }
+
     package func imageName(of build: ComposeBuild) -> String {
         build.image ?? "localhost/\(name)-\(build.service.lowercased())"
     }
@@ -119,5 +124,24 @@ package struct ComposeProject {
         return .object(
             [JSON.Member("name", .string(name)), JSON.Member("services", .object(services))]
                 + resources)
+    }
+}
+
+extension Node {
+    /// A project with these numbers of replicas.
+    fileprivate func scaled(_ counts: [String: Int]) throws -> Node {
+        var root = self
+        for (name, count) in counts.sorted(by: { $0.key < $1.key }) {
+            guard var services = root["services"], var service = services[name] else {
+                throw Place().error("there is no service '\(name)' to scale")
+            }
+            var deploy = service["deploy"] ?? service.child("deploy", .null)
+            deploy.set("replicas", deploy.child("replicas", .text("\(count)")))
+            service.set("deploy", deploy)
+            service.update("scale") { $0.with(text: "\(count)") }
+            services.set(name, service)
+            root.set("services", services)
+        }
+        return root
     }
 }

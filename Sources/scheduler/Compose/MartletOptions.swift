@@ -125,6 +125,17 @@ struct MartletOptions {
         return ["true": "yes", "false": "no"][value] ?? value
     }
 
+    /// Each machine has its own copy of a global service's volumes, so a run must not claim one.
+    func forOneOff(isGlobal: Bool, at place: Place) -> MartletOptions {
+        var kept = self
+        (kept.domains, kept.options) = ([], options.filter(\.appliesToOneOff))
+        if isGlobal {
+            kept.options.append(
+                Option(section: "X-Martlet", key: "Ephemeral", value: "yes", place: place))
+        }
+        return kept
+    }
+
     /// The last value of an option of `[X-Martlet]`.
     func value(_ key: String) -> String? {
         options.last { $0.section == "X-Martlet" && $0.key == key }?.value

@@ -18,12 +18,14 @@ package struct ComposeDependency: Equatable, Sendable {
 struct Service {
     let name: String
     let node: Node
-    let options: MartletOptions
+    private(set) var options: MartletOptions
     /// The name of its unit, and its name in DNS.
     let label: String
     let replicas: Int
     let isGlobal: Bool
     private(set) var isJob: Bool
+    /// It stands for one container of `martlet compose run`.
+    private(set) var isOneOff = false
     private(set) var dependencies: [ComposeDependency] = []
     /// The service whose network, processes or IPC it joins, by the key that says so.
     private(set) var joined: [String: String] = [:]
@@ -47,6 +49,13 @@ struct Service {
         replicas = try (node["deploy"]?["replicas"] ?? node["scale"])?.integer(0...10_000) ?? 1
         isGlobal = mode?.hasPrefix("global") == true || options.isOn("Global")
         isJob = mode?.hasSuffix("-job") == true || options.isOn("Job") || options.isScheduled
+    }
+
+    func oneOff(_ run: ComposeRun) throws -> Service {
+        var changed = try Service(name, run.applied(to: node))
+        changed.options = options.forOneOff(isGlobal: isGlobal, at: node.place)
+        (changed.isJob, changed.isOneOff, changed.joined) = (true, true, joined)
+        return changed
     }
 
     static func isLabel(_ name: String) -> Bool {

@@ -35,7 +35,7 @@ struct Options {
             cpu: UInt32(clamping: config.cpu ?? ThisMachine.cores * 1_000),
             memory: UInt64(clamping: config.memory ?? ThisMachine.memory / 10 * 9),
             version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true,
-            copiesVolumes: !flags.user, keepsMounts: !flags.user)
+            copiesVolumes: !flags.user, keepsMounts: !flags.user, takesContainerCalls: true)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

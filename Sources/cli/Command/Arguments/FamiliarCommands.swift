@@ -31,6 +31,7 @@ enum FamiliarCommands {
         "store endpoint health": "status",
         "store endpoint status": "status",
         "cluster-health": "status",
+        "compose version": "--version",
     ]
 
     /// Commands, and what to run instead. The first match counts, so longer commands come first.
@@ -78,15 +79,10 @@ enum FamiliarCommands {
         ),
         (["endpoint hashkv", "store endpoint hashkv"], "Use 'martlet store digest'"),
         (["endpoint", "store endpoint"], "Use 'martlet status'"),
-        (["compose config"], "Use 'martlet compose convert --model'"),
-        (["compose ls"], "Use 'martlet ps'"),
-        (
-            ["compose build", "compose pull", "compose push", "compose start"],
-            "'martlet compose up' does that"
-        ),
-        (["compose restart"], "Use 'martlet unit restart PROJECT:SERVICE'"),
-        (["compose stop"], "Use 'martlet unit stop PROJECT:SERVICE', or 'martlet compose down'"),
-        (["compose run"], "Use 'martlet compose exec'"),
+        (["compose pull", "compose push", "compose create"], "'martlet compose up' does that"),
+        (["compose scale"], "Use 'martlet compose up --scale SERVICE=COUNT'"),
+        (["compose kill", "compose pause"], "Use 'martlet compose stop'"),
+        (["compose rm"], "A stopped service has no container; 'martlet compose down' removes all"),
         (["del"], "Use 'martlet store delete'"),
         (["make-mirror", "store make-mirror"], "Use 'martlet store mirror'"),
         (["store alarm disarm"], "Use 'martlet store alarm clear'"),
@@ -127,13 +123,20 @@ enum FamiliarCommands {
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
         case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
         case ("--since", "martlet compose logs"): "There is no time filter; use --tail"
-        case ("--scale", "martlet compose up"): "Set 'scale' in the file"
         case ("--pull", "martlet compose up"): "For a newer image, change its tag in the file"
-        case ("--force-recreate", "martlet compose up"):
-            "Use 'martlet unit restart PROJECT:SERVICE'"
-        case ("--no-deps", "martlet compose up"): "Only dependencies that have changed are updated"
-        case ("--format", "martlet compose ps"), ("-q", "martlet compose ps"): "Use --json"
-        case ("-e", "martlet compose exec"): "Begin the command with 'env NAME=VALUE'"
+        case ("--no-recreate", "martlet compose up"):
+            "Only changed services restart; 'martlet compose start' changes none"
+        case ("--abort-on-container-exit", "martlet compose up"),
+            ("--exit-code-from", "martlet compose up"):
+            "Use 'martlet compose run', which exits with the service's code"
+        case ("-d", "martlet compose run"), ("--detach", "martlet compose run"):
+            "A run ends with this command; 'martlet compose up SERVICE' leaves it to the cluster"
+        case ("--publish", "martlet compose run"), ("--service-ports", "martlet compose run"),
+            ("-P", "martlet compose run"), ("--use-aliases", "martlet compose run"):
+            "A run gets no traffic. To name the project, put -p before 'run'"
+        case ("-v", "martlet compose run"), ("--volume", "martlet compose run"):
+            "The container runs on another machine; use its standard input and output"
+        case ("--rmi", "martlet compose down"): "Machines delete unused images by themselves"
         case ("--restart", "martlet run"): "Instances are always restarted"
         case ("--rm", "martlet run"): "A container is always removed when its unit stops"
         case ("-i", "martlet run"), ("-t", "martlet run"), ("-it", "martlet run"):

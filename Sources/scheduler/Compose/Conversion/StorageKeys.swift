@@ -18,6 +18,9 @@ extension ServiceConverter {
         for mount in mounts {
             switch mount.source {
             case .volume(let name): try convert(mount, volume: name)
+            // As in Docker, it is new, and goes away with the container.
+            case .anonymous where service.isOneOff:
+                add("Container", "Volume", UnitText.literal(mount.target), mount.node)
             case .anonymous(let name):
                 let whole = name + (service.replicas > 1 && !service.isGlobal ? "-%i" : "-1")
                 note(

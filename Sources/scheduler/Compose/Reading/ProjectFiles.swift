@@ -9,6 +9,8 @@ package struct ComposeRequest: Equatable, Sendable {
     package var directory: String?
     /// Services that the user has named. Their profiles are active.
     package var services: [String] = []
+    /// Numbers of replicas that override those of the files, by service.
+    package var scale: [String: Int] = [:]
 
     package init() {}
 }

@@ -69,6 +69,8 @@ struct QuadletGenerator {
             let reason = own.map { $0.drop { $0 != " " }.dropFirst() } ?? done.errors[...]
             throw Failure(description: "podman refuses the Quadlet file: \(reason)")
         }
-        return QuadletWords.restore(String(decoding: bytes, as: UTF8.self), generatedFrom: source)
+        let service = QuadletWords.restore(
+            String(decoding: bytes, as: UTF8.self), generatedFrom: source)
+        return OneOffSupervisor.wrapping(service, generatedFrom: source)
     }
 }

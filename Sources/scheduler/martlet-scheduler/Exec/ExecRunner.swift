@@ -94,7 +94,7 @@ final class ExecRunner {
         session.onSignal = { [weak self] in self?.signal(name, $0) }
         let command = SystemdBus.TransientCommand(
             name, [SchedulerPrograms.own, mode.rawValue] + target.arguments,
-            environment: target.hasTerminal ? ["TERM=\(callTicket.terminal)"] : [], streams: line,
+            environment: target.environment(for: callTicket), streams: line,
             user: options.owner == .machine ? "root" : nil)
         bus.start(command) { [weak self] result in
             guard let self else { return }

@@ -1,6 +1,7 @@
 import CLinux
 import Daemon
 @unsafe @preconcurrency import Glibc
+import Tickets
 import VolumeFiles
 
 /// Supervises the command of one exec session. systemd runs it as a transient unit.
@@ -14,10 +15,13 @@ import VolumeFiles
 struct ExecSupervisor {
     /// The first argument, which selects the supervisor. A running daemon of an older release may
     /// pass it to this binary, so it must not change.
-    enum Mode: String {
+    struct Mode: Equatable {
         /// If the target is a unit with a container, the command runs in that.
-        case enteringContainer = "attend"
-        case onHost = "attend-on-host"
+        static let enteringContainer = Mode(rawValue: "attend")
+        static let onHost = Mode(rawValue: "attend-on-host")
+        fileprivate static let actionPrefix = "attend-container-"
+
+        let rawValue: String
     }
 
     /// Runs the supervisor or the helper and returns its exit code; nil if the arguments select
@@ -26,8 +30,17 @@ struct ExecSupervisor {
         guard arguments.count > 2 else { return nil }
         var target = ExecTarget(arguments.dropFirst(2))
         if arguments[1] == ExecHelper.argument { return ExecHelper(target).run() }
-        guard let mode = Mode(rawValue: arguments[1]) else { return nil }
-        if mode == .enteringContainer, target.isUnit { target.enterContainer() }
+        if arguments[1] == OneOffSupervisor.argument {
+            return OneOffSupervisor(Array(arguments[2...])).run()
+        }
+        let mode = Mode(rawValue: arguments[1])
+        if let action = mode.action { return ContainerCall.run(action, target) }
+        guard mode == .enteringContainer || mode == .onHost else { return nil }
+        let container = mode == .enteringContainer && target.isUnit ? target.container : nil
+        defer { if let container { try? SmallFile.remove(container.processFile) } }
+        do { if let container { try target.enter(container) } } catch {
+            return ExecTarget.fail("cannot enter the container: \(error)", 126)
+        }
         var supervisor = ExecSupervisor(target)
         return supervisor.run()
     }
@@ -43,17 +56,16 @@ struct ExecSupervisor {
     private static let handledSignals = [SIGCHLD, SIGHUP, SIGINT, SIGTERM]
 
     private mutating func run() -> Int32 {
-        var signals = sigset_t()
-        unsafe sigemptyset(&signals)
-        for number in ExecSupervisor.handledSignals { unsafe _ = sigaddset(&signals, number) }
-        unsafe _ = sigprocmask(SIG_BLOCK, &signals, nil)
+        let signals = SignalQueue(ExecSupervisor.handledSignals)
         cgroup = target.isUnit ? target.cgroup : ExecTarget.ownCgroup
         if target.isUnit, unsafe mkdir(cgroup, 0o755) != 0, errno != EEXIST {
             return ExecTarget.printError("cannot create a cgroup in the unit", 126)
         }
         defer { if target.isUnit { removeCgroup() } }
         if target.isUnit { target.joinPIDNamespace() }
-        let child = spawn()
+        let child = signals.spawn(
+            target.isUnit
+                ? [SchedulerPrograms.own, ExecHelper.argument] + target.arguments : target.command)
         guard child > 0 else {
             return ExecTarget.printError(
                 "cannot run '\(target.command[0])'", errno == ENOENT ? 127 : 126)
@@ -61,52 +73,16 @@ struct ExecSupervisor {
         return supervise(child, signals)
     }
 
-    /// Spawns the command, or the helper that enters the unit first.
-    private func spawn() -> pid_t {
-        let words =
-            target.isUnit
-            ? [SchedulerPrograms.own, ExecHelper.argument] + target.arguments : target.command
-        var usual = posix_spawnattr_t()
-        var none = sigset_t()
-        var all = sigset_t()
-        unsafe sigemptyset(&none)
-        unsafe sigfillset(&all)
-        unsafe posix_spawnattr_init(&usual)
-        unsafe posix_spawnattr_setsigmask(&usual, &none)
-        unsafe posix_spawnattr_setsigdefault(&usual, &all)
-        unsafe posix_spawnattr_setflags(
-            &usual, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
-        defer { unsafe _ = posix_spawnattr_destroy(&usual) }
-        var child: pid_t = 0
-        let status = unsafe ProcessFacts.withStrings(words) { words in
-            unsafe posix_spawnp(&child, words[0]!, nil, &usual, words, environ)
-        }
-        errno = status
-        return status == 0 ? child : -1
-    }
-
-    private mutating func supervise(_ child: pid_t, _ signals: sigset_t) -> Int32 {
-        var signals = signals
+    private mutating func supervise(_ child: pid_t, _ signals: SignalQueue) -> Int32 {
         while true {
-            var second = timespec(tv_sec: 1, tv_nsec: 0)
-            let number = unsafe sigtimedwait(&signals, nil, &second)
-            if number == SIGCHLD {
-                var status: Int32 = 0
-                guard unsafe waitpid(child, &status, WNOHANG) == child else { continue }
-                let signal = status & 0x7F
-                return signal == 0 ? (status >> 8) & 0xFF : 128 + signal
-            }
+            let number = signals.next(milliseconds: 1_000)
+            if number == SIGCHLD, let code = signals.exitCode(of: child) { return code }
             // A terminal has already delivered Ctrl-C to its foreground process group.
             if number == SIGINT, !target.hasTerminal { signalAll(SIGINT) }
-            if number == SIGTERM || number == SIGHUP || (number < 0 && isClientGone) { hangUp() }
+            if number == SIGTERM || number == SIGHUP || number == nil && ExecTarget.isClientGone {
+                hangUp()
+            }
         }
-    }
-
-    /// Whether the reader of standard output has gone.
-    private var isClientGone: Bool {
-        var line = pollfd(fd: 1, events: 0, revents: 0)
-        return unsafe poll(&line, 1, 0) > 0
-            && line.revents & Int16(POLLERR | POLLHUP | POLLNVAL) != 0
     }
 
     private mutating func hangUp() {
@@ -133,5 +109,16 @@ struct ExecSupervisor {
             if unsafe rmdir(cgroup) == 0 || errno == ENOENT { return }
             _ = poll(nil, 0, 10)
         }
+    }
+}
+
+extension ExecSupervisor.Mode {
+    init(_ action: Ticket.ContainerAction) {
+        self.init(rawValue: Self.actionPrefix + action.rawValue)
+    }
+
+    fileprivate var action: Ticket.ContainerAction? {
+        guard rawValue.hasPrefix(Self.actionPrefix) else { return nil }
+        return Ticket.ContainerAction(rawValue: String(rawValue.dropFirst(Self.actionPrefix.count)))
     }
 }

@@ -1,8 +1,9 @@
+import Base
 import CLinux
-import Containers
 import Daemon
 import Glibc
 import VolumeFiles
+import Wire
 
 /// The command of an exec session and where it runs. It is passed to `ExecSupervisor` and `ExecHelper` as
 /// arguments, and has the /proc and cgroup helpers that both use.
@@ -37,22 +38,43 @@ struct ExecTarget {
     /// Whether the command runs in a unit rather than on the host.
     var isUnit: Bool { process > 0 }
 
-    /// If the unit runs a container, makes the command run in it. The container's runtime applies its
-    /// namespaces, user and system call filter; it is started beside the container's monitor.
-    mutating func enterContainer() {
-        let unit = String(cgroup[..<(cgroup.lastIndex(of: "/") ?? cgroup.endIndex)])
-        for candidate in [unit, unit + "/runtime"].flatMap(ExecTarget.processes) {
-            let words = ExecTarget.read("/proc/\(candidate)/cmdline", in: AT_FDCWD)
-                .split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
-            let value = { (flag: String) in words.drop { $0 != flag }.dropFirst().first }
-            guard words.first?.hasSuffix("/conmon") == true, !words.contains("-e"),
-                let id = value("-c")
-            else { continue }
-            process = candidate
-            let runtime = value("-r") ?? ContainerPaths.runtime
-            command = [runtime, "exec"] + (hasTerminal ? ["--tty"] : []) + [id] + command
-            return
-        }
+    private static let optionsVariable = "MARTLET_CALL"
+
+    /// The supervisor's variables. They carry the ticket's options for a container.
+    func environment(for ticket: CallTicket) -> [String] {
+        let options = CallTicket(
+            terminal: ticket.terminal, user: ticket.user, directory: ticket.directory,
+            environment: ticket.environment)
+        return (hasTerminal ? ["TERM=\(ticket.terminal)"] : [])
+            + (isUnit ? ["\(ExecTarget.optionsVariable)=\(Base64.encode(options.encoded))"] : [])
+    }
+
+    /// A daemon of an earlier release passes none.
+    private var options: CallTicket {
+        let name = ExecTarget.optionsVariable
+        let bytes = Environment.own([name])[name].flatMap(Base64.decode) ?? []
+        var ticket = (try? CallTicket(decoding: bytes.span)) ?? CallTicket()
+        if hasTerminal, ticket.terminal.isEmpty { ticket.terminal = "xterm" }
+        return ticket
+    }
+
+    /// Nil unless the unit runs one.
+    var container: UnitContainer? {
+        UnitContainer(inCgroup: String(cgroup[..<(cgroup.lastIndex(of: "/") ?? cgroup.endIndex)]))
+    }
+
+    /// Makes the command run in the container. Its runtime applies the namespaces, the user and the
+    /// system call filter; it is started beside the container's monitor.
+    mutating func enter(_ container: UnitContainer) throws {
+        command = try container.prepare(command, options)
+        process = container.monitor
+    }
+
+    /// Whether the reader of standard output has gone.
+    static var isClientGone: Bool {
+        var line = pollfd(fd: 1, events: 0, revents: 0)
+        return unsafe poll(&line, 1, 0) > 0
+            && line.revents & Int16(POLLERR | POLLHUP | POLLNVAL) != 0
     }
 
     // MARK: Namespaces
@@ -124,7 +146,12 @@ struct ExecTarget {
     /// Prints the message and `errno` to standard error, and returns `code`.
     static func printError(_ what: String, _ code: Int32) -> Int32 {
         let why = unsafe String(cString: strerror(errno))
-        let line = Array("martlet: \(what): \(why.prefix(1).lowercased())\(why.dropFirst())\n".utf8)
+        return fail("\(what): \(why.prefix(1).lowercased())\(why.dropFirst())", code)
+    }
+
+    /// Prints the message to standard error, and returns `code`.
+    static func fail(_ message: String, _ code: Int32) -> Int32 {
+        let line = Array("martlet: \(message)\n".utf8)
         unsafe _ = Glibc.write(2, line, line.count)
         return code
     }

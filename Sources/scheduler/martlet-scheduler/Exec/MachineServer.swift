@@ -261,6 +261,8 @@ final class MachineServer {
             runner.run(callTicket, beside: unit, .enteringContainer, ticket.id, session, window)
         case .execOnHost(let unit):
             runner.run(callTicket, beside: unit, .onHost, ticket.id, session, window)
+        case .container(let unit, let action):
+            runner.run(callTicket, beside: unit, .init(action), ticket.id, session, window)
         case .shell:
             // The target has no unit, so there is no container to enter.
             runner.run(callTicket, beside: nil, .enteringContainer, ticket.id, session, window)
@@ -303,6 +305,7 @@ extension Ticket {
         case .journal(let unit): "logs of '\(unit)'"
         case .exec(let unit): "exec in '\(unit)'"
         case .execOnHost(let unit): "exec on the host in '\(unit)'"
+        case .container(let unit, let action): "\(action) in the container of '\(unit)'"
         case .shell: "shell on the machine"
         }
     }

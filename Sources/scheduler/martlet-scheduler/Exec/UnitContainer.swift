@@ -1,0 +1,80 @@
+import Base
+import Containers
+import Daemon
+import Glibc
+import Tickets
+import Wire
+
+/// The running container of a unit, as the arguments of its monitor describe it.
+struct UnitContainer {
+    /// The process ID of conmon.
+    let monitor: Int32
+    let id: String
+    private let words: [String]
+
+    private static let fileLimit = 16 << 20
+
+    /// Nil if no container runs in this cgroup.
+    init?(inCgroup unit: String) {
+        for candidate in [unit, unit + "/runtime"].flatMap(ExecTarget.processes) {
+            let words = ExecTarget.read("/proc/\(candidate)/cmdline", in: AT_FDCWD)
+                .split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+            guard words.first?.hasSuffix("/conmon") == true, !words.contains("-e"),
+                let id = words.drop(while: { $0 != "-c" }).dropFirst().first
+            else { continue }
+            (monitor, self.id, self.words) = (candidate, id, words)
+            return
+        }
+        return nil
+    }
+
+    private func value(_ flag: String) -> String? { words.drop { $0 != flag }.dropFirst().first }
+
+    private var bundle: String { value("-b") ?? "" }
+
+    /// The file in which this supervisor describes its command to the runtime.
+    var processFile: String { "\(bundle)/martlet-exec-\(getpid()).json" }
+
+    /// Writes `processFile`, and returns the runtime's command.
+    func prepare(_ command: [String], _ ticket: CallTicket) throws -> [String] {
+        let bytes = try SmallFile.read(bundle + "/config.json", limit: UnitContainer.fileLimit)
+        let process = try ContainerProcess(
+            try JSON(parsing: bytes)["process"] ?? .null, command: command, ticket, read: text)
+        let file = try FileDescriptor(
+            opening: processFile, O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600)
+        try file.writeAll(Array(process.json.line.utf8))
+        return [value("-r") ?? ContainerPaths.runtime, "exec", "--process", processFile, id]
+    }
+
+    /// Empty unless the container has a regular file there.
+    private func text(at path: String) throws -> String {
+        try inRoot {
+            guard PathKind(of: path) == .file else { return "" }
+            let file = try FileDescriptor(opening: path, O_RDONLY | O_NONBLOCK)
+            return String(decoding: try file.readAll(limit: UnitContainer.fileLimit), as: UTF8.self)
+        }
+    }
+
+    func kind(of path: String) throws -> PathKind { try inRoot { PathKind(of: path) } }
+
+    /// Runs `body` in the container's root directory, so that no link leads to the machine's files.
+    private func inRoot<Value>(_ body: () throws -> Value) throws -> Value {
+        let bytes = try SmallFile.read(value("-p") ?? "", limit: 32)
+        let process = String(decoding: bytes, as: UTF8.self).prefix(while: \.isNumber)
+        let own = try FileDescriptor(opening: "/", O_RDONLY | O_DIRECTORY)
+        try FileError.check(unsafe chroot("/proc/\(process)/root"))
+        defer {
+            let hasReturned = unsafe fchdir(own.raw) == 0 && chroot(".") == 0
+            precondition(hasReturned, "the supervisor returns to the machine's root directory")
+        }
+        try FileError.check(unsafe chdir("/"))
+        return try body()
+    }
+}
+
+extension PathKind {
+    fileprivate init(of path: String) {
+        var facts = stat()
+        self.init(mode: unsafe stat(path, &facts) == 0 ? facts.st_mode : nil)
+    }
+}

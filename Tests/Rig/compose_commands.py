@@ -1,0 +1,179 @@
+"""The everyday commands of `martlet compose` reach real containers: run, exec, cp, stop, start and restart."""
+
+import json
+import os
+import pty
+import subprocess
+import termios
+
+from clusters import TWO_WITH_REGISTRY
+from compose_units import SERVE, WAIT, compose, create
+from image_nodes import main, node, rig, slow, until
+from releases import FOLDER, command, martlet, problem_kinds, query, sh, signal_cli
+from volume_copies import home, rows
+
+NODES = ("n1", "n2")
+RESOURCES = {"volumes": {"data": None}, "secrets": {"key": {"file": "key"}}}
+# A worker must ask for its tickets and secrets.
+ON_WORKER = {"deploy": {"placement": {"constraints": ["node.hostname == n2"]}}}
+# It counts its starts in the volume, and says when it runs.
+COUNT = ["sh", "-c", "trap exit TERM; echo >>/data/runs; sync; echo running; sleep 999 & wait"]
+
+
+def cleanup():
+    for project in query("compose", "ls", "--all"):
+        if project["project"] in ("daily", "ended", "team"):
+            martlet("compose", "-p", project["project"], "down", "--volumes", "--yes")
+
+
+def project(name, **services):
+    app = {
+        "command": WAIT,
+        "user": "7",
+        "working_dir": "/app",
+        "environment": {"A": "file", "B": "file"},
+        "volumes": ["data:/data", "/scratch"],
+        "secrets": ["key"],
+    }
+    return create(name, {"app": app | services.pop("app", {})} | services, {"key": "sesame"}, **RESOURCES)
+
+
+def line(folder, *words):
+    return command("compose", "-f", folder / "compose.yaml", *words)
+
+
+def begin(folder):
+    words = line(folder, "run", "-u", "0", "app", *COUNT)
+    run = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+    assert run.stdout.readline() == b"running\n"
+    return run
+
+
+def leftovers():
+    """What the store and the machines still have of runs."""
+    found = [row["unit"] for row in query("unit", "list-files")] + query("secret", "list")
+    for name in NODES:
+        found += sh(name, "podman ps --all --format '{{.Names}}'; ls /run; find /run/systemd/system -type f").split()
+        found += [f"run-{word}" for word in sh(name, "podman volume ls --quiet").split() if len(word) == 64]
+    return [word for word in found if "run-" in word]
+
+
+def test_a_project_is_set_up_and_looked_after():
+    app = ON_WORKER | {"depends_on": ["db"], "ports": ["8099:80"]}
+    folder = project("daily", app=app, db={"command": SERVE, "expose": [80]})
+    script = "cat >/data/input; echo $A $B $PWD $(id -u) $(cat /run/secrets/key) $(wget -qO- db); echo oops >&2; exit 3"
+    data = os.urandom(3_000_000)
+    words = line(folder, "run", "--rm", "-u", "0", "-e", "A=flag", "app", "sh", "-c", script)
+    done = subprocess.run(words, input=data, capture_output=True)
+    assert (done.returncode, done.stdout) == (3, b"flag file /app 0 sesame db\n"), done
+    assert done.stderr.endswith(b"\noops\n")
+    assert compose(folder, "ps", "--services").stdout == "db\n"
+    assert leftovers() == []
+
+    compose(folder, "up", "-d", "--wait", "--wait-timeout", "200")
+    assert compose(folder, "exec", "app", "sh", "-c", "echo $A $PWD $(id -u)").stdout == "file /app 7\n"
+    options = ("--user", "root", "-w", "/tmp", "-e", "A=flag")
+    script = "echo $A $B $PWD $(id -u); rm /bin/tar /bin/sh"
+    assert compose(folder, "exec", *options, "app", "sh", "-c", script).stdout == "flag file /tmp 0\n"
+    assert "no user 'ann'" in compose(folder, "exec", "-u", "ann", "app", "id", code=126).stderr
+    until("only the service has the volume", lambda: rows("daily_data")[0]["units"] == ["daily:app.service"])
+
+    (folder / "tree" / "inner").mkdir(parents=True)
+    compose(folder, "cp", "app:/data/input", folder / "tree" / "inner")
+    compose(folder, "cp", folder / "tree", "app:/data/copy")
+    compose(folder, "cp", folder / "key", "app:data/copy/other")
+    compose(folder, "cp", "app:/data/copy", folder / "back")
+    assert (folder / "back" / "inner" / "input").read_bytes() == data
+    assert (folder / "back" / "other").read_text() == "sesame"
+    assert "does not exist" in compose(folder, "cp", "app:/none", folder, code=1).stderr
+
+    compose(folder, "stop")
+    assert compose(folder, "ps", "-q").stdout == "" and sh("n2", "podman ps --quiet --filter name=daily") == ""
+    martlet("health", "--wait", "--timeout", "60s")
+    compose(folder, "start", "app")
+    assert json.loads(compose(folder, "ls", "--format", "json").stdout) == [{"Name": "daily", "Status": "running(2)"}]
+
+
+@slow
+def test_restart_and_the_flags_of_up():
+    folder = FOLDER / "daily"
+
+    def identity():
+        return sh("n2", "podman ps -qf name=daily_app")
+
+    for words in (["restart", "app"], ["up", "--force-recreate", "--no-deps", "app"]):
+        before = identity()
+        compose(folder, *words)
+        assert identity() != before, words
+    compose(folder, "stop", "-t", "1", "db")
+    compose(folder, "up", "--scale", "db=2")
+    assert compose(folder, "ps", "-q", "db").stdout == "daily:db@1.service\ndaily:db@2.service\n"
+    compose(folder, "cp", f"{folder}/back/.", "db:/tmp")
+    for index in (1, 2):
+        assert compose(folder, "exec", "--index", index, "db", "cat", "/tmp/other").stdout == "sesame"
+    compose(folder, "cp", "db:/tmp/.", folder / "tree")
+    assert (folder / "tree" / "other").read_text() == "sesame"
+    archive = subprocess.check_output(line(folder, "cp", "app:/data/copy", "-"), stdin=subprocess.DEVNULL)
+    subprocess.run(line(folder, "cp", "-", "app:/scratch"), input=archive, check=True)
+    assert compose(folder, "exec", "app", "cat", "/scratch/copy/other").stdout == "sesame"
+
+
+@slow
+def test_a_terminal_reaches_the_container():
+    for verb in ("run", "exec"):
+        ours, theirs = pty.openpty()
+        termios.tcsetwinsize(theirs, (31, 97))
+        script = "echo ready; read word; echo got $word $(stty size) $PWD; exit 4"
+        words = line(FOLDER / "daily", verb, "app", "sh", "-c", script)
+        process = subprocess.Popen(words, stdin=theirs, stdout=theirs, stderr=theirs)
+        os.close(theirs)
+        with open(ours, "r+b", buffering=0) as terminal:
+            while not terminal.readline().endswith(b"ready\r\n"):
+                pass
+            terminal.write(b"typed\r")
+            assert [terminal.readline() for _ in range(2)] == [b"typed\r\n", b"got typed 31 97 /app\r\n"], verb
+            assert process.wait() == 4
+
+
+@slow
+def test_a_run_ends_once_whatever_happens():
+    folder = project("ended", tool={"profiles": ["tools"], "volumes": ["data:/data"], "command": "wc -l /data/runs"})
+    run = begin(folder)
+    signal_cli(run, "KILL")
+    run.wait()
+    until("the run of a killed client is gone", lambda: leftovers() == [], 120)
+
+    run = begin(folder)
+    (target,) = set(NODES) - {home("ended_data")}
+    martlet("volume", "move", "ended:ended_data", target)
+    assert run.wait() == 143
+    if target != "n2":
+        martlet("volume", "move", "ended:ended_data", "n2")
+
+    run = begin(folder)
+    rig("crash", "n2")
+    rig("start", "n2")
+    assert run.wait() == 1
+    is_active = ("systemctl", "is-active", "martlet-scheduler")
+    until("the worker is back", lambda: node("n2", *is_active, check=False).returncode == 0)
+    until("the run of a crashed machine is gone", lambda: leftovers() == [] and problem_kinds() == set(), 120)
+    assert compose(folder, "run", "tool").stdout == "3 /data/runs\n"
+    assert "no-such" in compose(folder, "run", "--entrypoint", "no-such", "tool", code=127).stderr
+
+
+@slow
+def test_a_role_for_one_project_has_the_commands():
+    martlet("store", "role", "add", "daily", "--units-of", "team")
+    martlet("store", "user", "add", "daily:opensesame")
+    martlet("store", "user", "grant-role", "daily", "daily")
+    folder, user = project("team"), ("--user", "daily:opensesame")
+    assert compose(folder, *user, "run", "app", "cat", "/run/secrets/key").stdout == "sesame"
+    compose(folder, *user, "up")
+    compose(folder, *user, "cp", "app:/run/secrets/key", folder / "copy")
+    assert (folder / "copy").read_text() == "sesame"
+    assert compose(folder, *user, "ls", "-q").stdout == "team\n"
+    compose(folder, *user, "stop")
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY, cleanup=cleanup)
