@@ -97,13 +97,16 @@ def test_another_project_cannot_claim_its_domain():
 
 
 @thorough
-def test_a_volume_of_a_built_image_that_is_not_kept_gets_a_warning():
-    build = {"dockerfile_inline": "FROM scratch\nVOLUME /kept/ /lost\n"}
+def test_a_volume_of_a_built_image_is_kept():
+    build = {"dockerfile_inline": "FROM scratch\nVOLUME /kept/ /other\n"}
     file = FOLDER / "notes.yaml"
-    file.write_text(json.dumps({"services": {"notes": {"build": build, "scale": 0, "volumes": ["/kept"]}}}))
-    warnings = [line for line in martlet("compose", "-f", file, "up").stderr.splitlines() if "warning" in line]
+    services = {"notes": {"build": build, "scale": 0, "volumes": ["/kept"]}}
+    file.write_text(json.dumps({"name": "notes", "services": services}))
+    said = martlet("compose", "-f", file, "up").stderr
+    unit = martlet("unit", "cat", "notes:notes@").stdout
     martlet("compose", "-f", file, "down", "--volumes", "--yes")
-    assert len(warnings) == 1 and "'/lost'" in warnings[0], warnings
+    notes = [line for line in said.splitlines() if "its image has a VOLUME" in line]
+    assert len(notes) == 1 and "'/other'" in notes[0] and "Volume=notes..notes.other-1:/other" in unit, (said, unit)
 
 
 @thorough

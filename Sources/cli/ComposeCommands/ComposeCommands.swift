@@ -16,8 +16,10 @@ package struct ComposeNoun: ParsableCommand {
             "compose", "Run the services of a Compose file.",
             [
                 ComposeUpVerb.self, ComposeDownVerb.self, ComposeListVerb.self,
-                ComposeLogsVerb.self, ComposeExecVerb.self, ComposePullVerb.self,
-                ComposeConvertVerb.self,
+                ComposeLogsVerb.self, ComposeExecVerb.self, ComposeConvertVerb.self,
+                ComposePullVerb.self, ComposeRunVerb.self, ComposeCopyVerb.self, ComposeStartVerb.self,
+                ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
+                ComposeConfigVerb.self, ComposeProjectsVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -15,6 +15,9 @@ internal import Wire
 struct DeploymentDraft {
     var removesOrphans = false
     var buildOptions = ProjectBuilds.Options()
+    var takesDependencies = true
+    /// The services that restart even if they are unchanged.
+    var recreated: Set<String> = []
     /// The services in whose volumes files are edited.
     var edited: Set<String> = []
     /// Those of the services to deploy, as of the last plan.
@@ -25,7 +28,7 @@ struct DeploymentDraft {
     private var selected: Set<String>
     /// The services that run again if they have ended.
     var named: Set<String>
-    private var secrets: [(name: String, value: [UInt8])] = []
+    private(set) var secrets: [(name: String, value: [UInt8])] = []
     /// `up --pull`.
     var pullPolicy: ComposeImage.Policy?
     /// By service; nil until they are found.
@@ -40,13 +43,16 @@ struct DeploymentDraft {
 
     private var session: CommandContext { client.session }
 
-    init(_ project: ComposeProject, only services: [String], _ client: ProjectClient)
+    init(
+        _ project: ComposeProject, only services: [String], _ client: ProjectClient,
+        readsSecrets: Bool = true
+    )
         throws(CommandError)
     {
         (self.project, self.client) = (project, client)
         selected = Set(services.isEmpty ? project.services : services)
         named = Set(services)
-        for secret in project.secrets {
+        for secret in project.secrets where readsSecrets {
             let value = try reporting(client.session) { () throws(ComposeError) in
                 try project.content(of: secret)
             }
@@ -64,6 +70,15 @@ struct DeploymentDraft {
         (resolver.policy, resolver.isDryRun) = (pullPolicy, mayBeMissing)
         images = try resolver.resolve(wanted, built: built)
         hasPendingImages = resolver.hasPending
+    }
+
+    /// A run that migrates a database is followed by a deployment, which must get the same digest.
+    func keepImagesForNextDeployment() throws(CommandError) {
+        try client.changeImages { deployed, records in
+            let new = (images ?? [:]).filter { deployed.guess(for: $0, $1.name ?? "") != $1 }
+            let names = new.values.map(\.reference).sorted().map { ImageName($0) }
+            return records.settingPending(names, in: project.name)
+        }
     }
 
     /// Ends the wait of the pulled images that these services have got. After a rollback, they then
@@ -127,8 +142,8 @@ struct DeploymentDraft {
         request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
-        (request.named, request.edited) = (named, edited)
-        request.select(selected)
+        (request.named, request.edited) = (named, edited.union(recreated))
+        request.select(selected, withDependencies: takesDependencies)
         selected = Set(request.services.map(\.name))
         localVolumes = conversion.localVolumes.filter { !selected.isDisjoint(with: $0.services) }
         localImages = conversion.units.filter { selected.contains($0.service) }.flatMap(
@@ -141,6 +156,18 @@ struct DeploymentDraft {
         }
         try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
         return plan
+    }
+
+    /// The unit of a run. `secrets` has the stored names of the project's.
+    mutating func unit(for run: ComposeRun, secrets: [String: String], _ view: ClusterView)
+        throws(CommandError) -> DeploymentRequest.Service
+    {
+        var inputs = self.inputs(ProjectSecrets(), view)
+        inputs.secrets = secrets
+        return DeploymentRequest.Service(
+            try reporting(session) { [project, inputs] () throws(ComposeError) in
+                try project.convert(run, inputs)
+            })
     }
 
     /// Each message is printed once. Notices wait for the images, on which some of them depend.

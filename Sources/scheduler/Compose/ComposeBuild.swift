@@ -7,7 +7,7 @@ package struct ComposeBuild: Equatable, Sendable {
     package let dockerfile: String?
     package let inlineDockerfile: String?
     /// Each is `NAME=VALUE`.
-    package let arguments: [String]
+    package private(set) var arguments: [String]
     package let target: String?
     /// Such as "linux/arm64". Nil leaves it to the cluster.
     package private(set) var platform: String?
@@ -61,6 +61,11 @@ package struct ComposeBuild: Equatable, Sendable {
         for ignored in ComposeBuild.ignored.compactMap({ node[$0] }) {
             messages.warn("'\(ignored.key)' of 'build' has no effect", at: ignored.place)
         }
+    }
+
+    mutating func add(arguments more: [String], options flags: [String]) {
+        arguments += more
+        options += flags.filter { !options.contains($0) }
     }
 
     private static func options(_ node: Node) throws -> [String] {

@@ -273,6 +273,8 @@ final class MachineServer {
             ]
             runner.run(
                 CallTicket(arguments: command), beside: nil, .onHost, ticket.id, session, nil)
+        case .container(let unit, let action):
+            runner.run(callTicket, beside: unit, .init(action), ticket.id, session, window)
         case .shell:
             // The target has no unit, so there is no container to enter.
             runner.run(callTicket, beside: nil, .enteringContainer, ticket.id, session, window)
@@ -316,6 +318,7 @@ extension Ticket {
         case .exec(let unit): "exec in '\(unit)'"
         case .execOnHost(let unit): "exec on the host in '\(unit)'"
         case .pull(let namespace): "pull for '\(namespace)'"
+        case .container(let unit, let action): "\(action) in the container of '\(unit)'"
         case .shell: "shell on the machine"
         }
     }

@@ -1,0 +1,23 @@
+package import ArgumentParser
+internal import Base
+internal import CommandBase
+internal import Compose
+
+/// `--pull` of `up` and `run`.
+package struct PullOption: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "'always' takes the images that the tags have now; 'missing' and 'never' do not. "
+                + "Default: each service's pull_policy.", valueName: "policy"))
+    package var pull: String?
+
+    package init() {}
+
+    func policy() throws(CommandError) -> ComposeImage.Policy? {
+        guard let pull, pull != "policy" else { return nil }
+        guard let policy = ComposeImage.Policy(pull) else {
+            throw .usage("invalid --pull '\(pull.printable)': expected always, missing or never")
+        }
+        return policy
+    }
+}
