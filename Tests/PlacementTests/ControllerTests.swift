@@ -200,6 +200,21 @@ struct ControllerHarness {
         return town
     }
 
+    @Test(arguments: [(3, [1, 2, 3], 2), (2, [3, 1, 2], 6)] as [(Int, [Int], UInt64)])
+    func aQuickUpdateOfManyAddsNoInstanceAndWatchesTheFirst(
+        count: Int, order: [Int], seconds: UInt64
+    ) throws {
+        let options = "Count=\(count)\nUpdate=surge=1\n[X-Update]\nPace=quick"
+        var town = try town(options)
+        let began = town.now
+        try town.want("w@.service", "v2", options)
+        for _ in 0..<50 where town.rollouts["w@.service"]?.phase != .done {
+            if try town.turn() == 0 { town.now = town.now + .seconds(1) }
+        }
+        #expect(town.starts == order.map { "w@\($0) v2" })
+        #expect(town.now.since(began) == .seconds(seconds))
+    }
+
     @Test func instancesGetTheirTextOneAfterTheOther() throws {
         var town = try town("Count=3")
         town.isSlow = true

@@ -195,6 +195,29 @@ extension ControllerHarness {
         #expect((1...3).map { cluster.places("db@\($0)") } == homes && cluster.bindings.count == 3)
     }
 
+    @Test(arguments: [
+        ("[X-Lifecycle]\nOverlap=yes", ["web@2 v2", "web@1 v2"]), ("", ["web@1 v2"]),
+    ])
+    func anAdditionalInstanceSharesTheVolumeIfTheFileSaysSo(overlap: String, starts: [String])
+        throws
+    {
+        var cluster = ControllerHarness.three()
+        let options = withData + "Count=1\nMachineOf=web@1.service\nUpdate=surge=1\n" + overlap
+        try cluster.want("web@.service", "v1", options)
+        try cluster.settle()
+        let home = cluster.places("web@1")
+        cluster.starts = []
+        try cluster.want("web@.service", "v2", options)
+        try cluster.settle()
+        #expect(cluster.starts == starts && cluster.versions == "v2")
+        #expect(Set(cluster.bindings.map(\.machine)) == Set(home))
+        try cluster.changeLeader()
+        try cluster.want("web@.service", "bad", options)
+        try cluster.settle()
+        #expect(cluster.versions == (overlap.isEmpty ? "bad" : "v2 bad"))
+        #expect(cluster.work.allSatisfy { $0.key.hasPrefix(home[0]) })
+    }
+
     @Test func twoNamespacesNeverShareAVolume() throws {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("prod:db")
@@ -425,8 +448,15 @@ extension ControllerHarness {
         #expect(places == ["m2", "m2", "m2"] && cluster.bindings.count == 3)
     }
 
-    @Test mutating func aUnitThatWroteAsItLeftReturns() throws {
-        try deploy("Count=1")
+    @Test mutating func replicasThatNeedAMachineEachStayApart() throws {
+        try deploy("Count=3\nConflicts=*@*.service")
+        try write(on: "m2")
+        #expect(Set(places).count == 3 && cluster.bindings.count { $0.machine == "m2" } == 1)
+    }
+
+    @Test(arguments: ["", "Conflicts=*@*.service"])
+    mutating func aUnitThatWroteAsItLeftReturns(_ option: String) throws {
+        try deploy("Count=1\n" + option)
         let home = try #require(places.first)
         cluster.drain(home)
         try cluster.wait(60)

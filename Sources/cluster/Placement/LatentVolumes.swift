@@ -83,9 +83,10 @@ struct LatentVolumes: Equatable, Sendable {
         return binding
     }
 
-    /// A replica stays away if it has a place of its own, or if another has its ports there.
+    /// A replica stays away if it has a place of its own, or if another is there that it must
+    /// not run beside.
     private static func mayJoin(_ user: User, on machine: String, in placement: Placement) -> Bool {
-        guard user.spec.conflicts.isEmpty else { return false }
+        guard user.spec.conflicts.allSatisfy({ $0.matches(user.name) }) else { return false }
         guard let template = user.name.template else { return true }
         let spec = user.spec
         let hasNetwork = placement.machines.known(machine).map {
@@ -99,7 +100,7 @@ struct LatentVolumes: Equatable, Sendable {
             let isPlacedAlike =
                 other.spec.machine == spec.machine && other.spec.machineOf == spec.machineOf
                 && other.spec.metadata == spec.metadata
-            guard hasPorts || !isPlacedAlike else { return false }
+            guard hasPorts || !spec.conflicts.isEmpty || !isPlacedAlike else { return false }
             return placement.statuses(of: other.name).contains {
                 $0.machine == machine && $0.assigned?.target != nil
             }

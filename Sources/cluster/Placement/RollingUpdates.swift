@@ -136,14 +136,13 @@ extension Controller {
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
-        let maySurge =
-            name.isTemplate && placement.volumeTable.completing(unitSpec).lifecycle.surges
-        let surplus = maySurge && !left.isEmpty && !isWayBack ? policy.surge : 0
+        let maySurge = name.isTemplate && !left.isEmpty && !isWayBack
+        let surplus = maySurge ? placement.volumeTable.completing(unitSpec).surplus : 0
         if surplus == 0 { policy.surge = 0 }
         var rollout = Rollout(
             policy, left: left,
             begun: begun + (0..<surplus).map { name.instance(count + 1 + $0).description },
-            isWayBack: isWayBack, at: now)
+            isWayBack: isWayBack, isQuick: unitSpec.updatesQuickly, at: now)
         rollout.follow(desired)
         if isSame, let note, note.phase == .stopped { rollout.stop(note.reason) }
         rollouts[id] = ActiveRollout(

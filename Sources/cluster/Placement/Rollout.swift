@@ -47,6 +47,9 @@ package struct Rollout: Equatable, Sendable {
     /// Who has the new text, and is not known to be good with it.
     private var open: [Open] = []
     private var given: Int
+    /// Once an instance has stayed healthy, the later ones need only become so.
+    private let isQuick: Bool
+    private var terms: ReadinessTerms
 
     /// When `step` has more to do though nothing new is seen.
     package private(set) var due = Instant.never
@@ -54,9 +57,9 @@ package struct Rollout: Equatable, Sendable {
     /// `left` are healthy with the old text, in the order of their turns; `begun` have the new text.
     package init(
         _ policy: UpdatePolicy, left: [String], begun: [String], isWayBack: Bool = false,
-        at now: Instant
+        isQuick: Bool = false, at now: Instant
     ) {
-        self.policy = policy
+        (self.policy, self.isQuick, terms) = (policy, isQuick, policy.terms)
         self.isWayBack = isWayBack
         self.left = left.reversed()
         staying = Set(left)
@@ -138,7 +141,7 @@ package struct Rollout: Equatable, Sendable {
         while open.count < width, given < mayHave, let name = left.popLast() {
             guard staying.remove(name) != nil else { continue }
             names.append(name)
-            open.append(Open(name: name, timer: ReadinessTimer(policy.terms, at: now)))
+            open.append(Open(name: name, timer: ReadinessTimer(terms, at: now)))
             given += 1
             due = min(due, now + policy.deadline)
         }
@@ -149,7 +152,8 @@ package struct Rollout: Equatable, Sendable {
     private mutating func judge(at now: Instant) {
         for instance in exchange(&open, with: []) {
             switch instance.timer.verdict(at: now) {
-            case .passed: break
+            case .passed:
+                if isQuick { terms = .update(healthy: .seconds(0), deadline: policy.deadline) }
             case .failed:
                 fail(instance.name, "did not become healthy within \(policy.deadline.words)")
             case .waiting:

@@ -38,10 +38,24 @@ extension UnitSpec {
         let staysInPlace =
             isAlwaysAlone || isGlobal || sticky != nil || !machineOf.isEmpty || ending == .onExit
             || (!overlaps && drain == 0)
-        // An additional instance has a lock of its own, but it would serve from empty volumes.
+        // An additional instance has a lock of its own, but it needs the data of the others.
         return Lifecycle(
-            overlaps: overlaps, surges: isAllowed && !keepsData,
+            overlaps: overlaps, surges: isAllowed && (!keepsData || mayShareData),
             trial: staysInPlace ? .inPlace : overlaps ? .copy : .move,
             ending: ending)
+    }
+
+    /// How many instances an update runs in addition to `count`.
+    package var surplus: Int { lifecycle.surges && !updatesQuickly ? update.surge : 0 }
+
+    /// Whether `Pace=quick` applies, which needs most instances to stay up at any time.
+    package var updatesQuickly: Bool {
+        lifecycleOptions.pace == .quick && count ?? 1 > 2 * update.parallel
+    }
+
+    /// The file says that instances may overlap, and runs them all beside a volume that they share.
+    private var mayShareData: Bool {
+        lifecycleOptions.isOverlapStated && keepsInstancesTogether && sticky != .forever
+            && volumes.contains { !UnitName.dependsOnInstance($0.name) }
     }
 }

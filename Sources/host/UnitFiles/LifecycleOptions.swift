@@ -1,7 +1,7 @@
-/// The section `[X-Lifecycle]`.
+/// The sections `[X-Lifecycle]` and `[X-Update]`.
 ///
-/// It is apart from `[X-Martlet]`, because the scheduler of an earlier release places no unit that
-/// has an unknown option there.
+/// Each is apart from the older sections, because the scheduler of an earlier release places no
+/// unit that has an unknown option in a section that it knows.
 package struct LifecycleOptions: Equatable, Sendable {
     package enum Overlap: String, CaseIterable, Sendable {
         case yes
@@ -10,17 +10,24 @@ package struct LifecycleOptions: Equatable, Sendable {
         case replicas
     }
 
+    package enum Pace: String, CaseIterable, Sendable { case careful, quick }
+
     package static let section = "X-Lifecycle"
+    package static let updateSection = "X-Update"
 
     package var overlap = Overlap.yes
     package var ending = Lifecycle.Ending.never
+    var pace = Pace.careful
+    /// `overlap` is not only the default.
+    private(set) var isOverlapStated = false
 
     init() {}
 
     init(_ file: UnitFile, of name: UnitName, surges: Bool, _ faults: inout [UnitFault]) {
         let settings = file.settings.filter { $0.section == LifecycleOptions.section }
         if settings.isEmpty, file.isConverted(as: name) { infer(from: file, surges: surges) }
-        for setting in settings where faults.count < Limits.faults {
+        let paces = file.settings.filter { $0.section == LifecycleOptions.updateSection }
+        for setting in settings + paces where faults.count < Limits.faults {
             do throws(UnitFault) {
                 try set(setting)
             } catch {
@@ -33,9 +40,14 @@ package struct LifecycleOptions: Equatable, Sendable {
     }
 
     private mutating func set(_ setting: UnitFile.Setting) throws(UnitFault) {
-        switch setting.key {
-        case "Overlap": overlap = try LifecycleOptions.choice(setting.value)
-        case "Ends": ending = try LifecycleOptions.choice(setting.value)
+        switch (setting.section, setting.key) {
+        case (LifecycleOptions.section, "Overlap"):
+            (overlap, isOverlapStated) = (try LifecycleOptions.choice(setting.value), true)
+        case (LifecycleOptions.section, "Ends"): ending = try LifecycleOptions.choice(setting.value)
+        case (LifecycleOptions.updateSection, "Pace"):
+            pace = try LifecycleOptions.choice(setting.value)
+        // A later release may add options here.
+        case (LifecycleOptions.updateSection, _): break
         default: throw UnitSpec.unknownOption(setting, among: SchedulingOption.lifecycleNames)
         }
     }

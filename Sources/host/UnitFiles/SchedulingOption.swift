@@ -1,4 +1,4 @@
-/// One option of the sections `[X-Martlet]`, `[X-Fleet]` and `[X-Lifecycle]`.
+/// One option of the sections `[X-Martlet]`, `[X-Fleet]`, `[X-Lifecycle]` and `[X-Update]`.
 ///
 /// `all` is the only list of these options. `UnitSpec` accepts exactly the names in it, and the
 /// UNIT OPTIONS section of martlet-scheduler(8) is generated from it.
@@ -32,7 +32,16 @@ package struct SchedulingOption: Sendable {
             option.legacyName.map { ($0, option.name) }
         })
 
-    package static let all = fleet + placement + running + lifecycle + data
+    package static let all = fleet + placement + running + lifecycle + [pace] + data
+
+    private static let pace = SchedulingOption(
+        name: "Pace", section: LifecycleOptions.updateSection,
+        meaning: """
+            Shorten the rolling updates of a template that has more than twice as many instances \
+            as 'parallel' in Update=. They then run no 'surge' instances, and wait for the \
+            duration 'healthy' only until one instance has passed.
+            """,
+        values: "careful or quick", defaultValue: "careful", example: "quick")
 
     private static let lifecycle = [
         SchedulingOption(
@@ -41,7 +50,9 @@ package struct SchedulingOption: Sendable {
                 Let an instance run beside its successor during an update, a drain or a rollout's \
                 trial. Otherwise it stops first, as do jobs, exclusive units and units with data. A \
                 machine that is cut off still keeps it running while it starts elsewhere; only \
-                Exclusive= prevents that.
+                Exclusive= prevents that. If a file with data sets this option, and keeps its \
+                instances on one machine with MachineOf= or MachineID=, the 'surge' instances of \
+                an update share their volumes.
                 """,
             values: "yes, no, or replicas: only while the template has several instances",
             defaultValue: "yes", example: "no"),

@@ -9,6 +9,8 @@ package struct UnitAddress: Equatable, Sendable {
 
     package static let networkVariable = "MARTLET_NETWORK"
     package static let addressVariable = "MARTLET_CONTAINER_ADDRESS"
+    /// With an instance's number after it, the variable that has the host name of a Compose replica.
+    package static let hostNameVariable = "MARTLET_HOSTNAME_"
     /// The section of the agent's drop-in from which discovery learns the container's address and ports.
     package static let section = "X-Container-Network"
 

@@ -80,6 +80,8 @@ package struct UnitSpec: Equatable, Sendable {
     package var usesServiceChecks = false
     /// Read them through `lifecycle`.
     package var lifecycleOptions = LifecycleOptions()
+    /// It is a template whose instances all run on one machine.
+    private(set) var keepsInstancesTogether = false
     /// Bytes of the patterns in `conflicts` and `replaces`, each from its first wildcard on.
     private(set) var wildcardBytes = 0
     /// A template's options, if one of them depends on the instance; otherwise empty.
@@ -99,18 +101,22 @@ package struct UnitSpec: Equatable, Sendable {
         (volumes, hostPaths) = (mounts.volumes, mounts.hostPaths.map(\.path))
         latentVolumes = RelativeMount.attached(in: file).map(\.volume)
         lifecycleOptions = LifecycleOptions(file, of: name, surges: update.surge > 0, &faults)
+        keepsInstancesTogether =
+            name.isTemplate
+            && (followsOwnInstance(name) || machine != nil && !nameInstance(options))
         optionalPorts = quadlet?.optionalPorts ?? []
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
-        if name.isTemplate,
-            followsOwnInstance(name)
-                || options.contains(where: { UnitName.dependsOnInstance($0.value) })
-        {
+        if name.isTemplate, followsOwnInstance(name) || nameInstance(options) {
             instanceOptions = options
         }
         let suffix = quadlet == nil ? ".\(name.kind)" : Quadlet.suffix
         faults += conflictingOptions(name, suffix: suffix).map { UnitFault($0) }
         if quadlet == nil { faults += containerOnlyOptions(in: file) }
         faults = Array(faults.prefix(Limits.faults))
+    }
+
+    private func nameInstance(_ options: [UnitFile.Setting]) -> Bool {
+        options.contains { UnitName.dependsOnInstance($0.value) }
     }
 
     /// Parses the options of a file that was validated before.
@@ -155,7 +161,7 @@ package struct UnitSpec: Equatable, Sendable {
         resolved.machineOf.removeAll { $0 == instance }
         resolved.isGlobal = isGlobal
         (resolved.volumes, resolved.latentVolumes) = (volumes, latentVolumes)
-        resolved.hostPaths = hostPaths
+        (resolved.hostPaths, resolved.keepsInstancesTogether) = (hostPaths, keepsInstancesTogether)
         (resolved.lifecycleOptions, resolved.count) = (lifecycleOptions, count)
         resolved.optionalPorts = optionalPorts
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil

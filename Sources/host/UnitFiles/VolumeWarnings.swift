@@ -18,7 +18,7 @@ enum VolumeWarnings {
                 "the duration in Sticky= has no effect: the unit stays with its \(volume), "
                     + "unless it has Ephemeral=yes")
         }
-        if spec.update.surge > 0 {
+        if spec.update.surge > 0, !spec.lifecycle.surges {
             messages.append("'surge' in Update= has no effect: more instances would have no data")
         }
         return messages.map { UnitFault($0) }

@@ -52,7 +52,7 @@ enum SchedulerManPage {
         [
             """
             These options go in the [X-Martlet] section of a unit file, unless they name \
-            [X-Lifecycle]. The options that come from \
+            another. The options that come from \
             fleet are also valid in [X-Fleet]. An unknown option or an invalid value is rejected \
             when the unit is submitted. The specifiers %n, %N, %p, %i and %% are expanded as in \
             systemd.
