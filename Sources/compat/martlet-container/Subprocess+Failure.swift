@@ -1,5 +1,6 @@
 import Base
 import Compat
+import Containers
 import Daemon
 import EventLoop
 
@@ -40,7 +41,11 @@ extension Subprocess {
                 [124, 137, nil].contains(done.status)
                 ? "timed out"
                 : done.errors.hasPrefix("'timeout'") ? "exit code \(done.status ?? 0)" : done.errors
-            then(done.status == 0 ? nil : reason)
+            // Checks such as pg_isready give their reason on standard output.
+            let said = done.output.split(whereSeparator: \.isNewline).last.map {
+                ": " + ContainerFailure.shortened($0)
+            }
+            then(done.status == 0 ? nil : reason + (said ?? ""))
         }
     }
 
