@@ -269,6 +269,10 @@ import Wire
         terminal.show(bar: "0123456789abcdef")
         terminal.printError("done")
         #expect(drawn == ["\r\u{1B}[K012345678", "\r\u{1B}[K", "done\n"])
+        drawn = []
+        terminal.show(bars: ["a", "b"])
+        terminal.show(bars: ["c"])
+        #expect(drawn == ["\r\u{1B}[Ka\nb", "\r\u{1B}[K\u{1B}[A\u{1B}[Kc"])
     }
 }
 

@@ -6,7 +6,7 @@ import UnitFiles
     static let settings: [(String, String)] = [
         (
             "restart: always",
-            "Count=1 | Update=surge=1 | Port=none | Check=none | HostName=web | !Restart="
+            "Count=1 | Update=surge=1 | Port=none | Check=none | Pace=quick | !Restart="
         ),
         ("expose: [8080]", "Port=8080 | Check=none | !Public= | !PublishPort="),
         (

@@ -49,7 +49,7 @@ private let job = "[X-Martlet]\nJob=yes"
         let outcome = cluster.settle()
         #expect(
             outcome?.message
-                == "cannot deploy 'shop': service 'web': 'shop:web@1.service' on 'm1' keeps failing: "
+                == "cannot deploy 'shop': service 'web': replica 1 on 'm1' keeps failing: "
                 + "exited with status 1. It is back at its previous version, and healthy")
         #expect(cluster.view.desiredStates == before)
         #expect(cluster.record?.services.map(\.name) == ["db", "web"])

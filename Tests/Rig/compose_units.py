@@ -1,7 +1,11 @@
 """The units of `martlet compose convert` mean to systemd and podman what their services mean to Docker."""
 
+import concurrent.futures
+import contextlib
 import json
+import threading
 
+import acme
 from clusters import TWO_WITH_REGISTRY
 from container_images import PROBE
 from image_nodes import main, node, slow, until
@@ -10,6 +14,7 @@ from volume_copies import VOLUMES
 
 WAIT = ["sh", "-c", "trap exit TERM; sleep 999 & wait", "sh"]
 SERVE = ["sh", "-c", "trap exit TERM; hostname >/app/index.html; httpd -h /app; sleep 999 & wait"]
+START_FIRST = {"update_config": {"order": "start-first"}}
 WORDS = ["", ";", "a ; b", "\\;", "a\\.b", "it's", '"', "$HOME", "${HOME}", "%n", "100%", "é\n", " end\\"]
 
 
@@ -116,6 +121,15 @@ def compose(folder, *words, code=0):
     return martlet("compose", "-f", folder / "compose.yaml", *words, code=code)
 
 
+def deploy(folder, *words, code=0, **keys):
+    """Changes these keys of the service `web`, and runs `up`."""
+    file = folder / "compose.yaml"
+    content = json.loads(file.read_text())
+    content["services"]["web"] |= keys
+    file.write_text(json.dumps(content))
+    return compose(folder, "up", *words, code=code)
+
+
 def volumes(project):
     """The machine of each current volume, by the first word of its path."""
     rows = [row for row in query("volume", "list") or [] if row["state"] == "current"]
@@ -211,6 +225,62 @@ def test_a_container_that_has_exited_is_not_healthy_while_systemd_has_not_seen_i
 
     until("it is listed as a problem", is_a_problem)
     sh(machine("late:db@1"), "systemctl kill --kill-whom=main --signal=CONT late:db@1")
+
+
+def test_scaling_restarts_nothing_and_a_failure_shows_the_containers_lines():
+    web = {"command": SERVE, "scale": 1, "volumes": ["data:/data"], "healthcheck": {"test": "wget -qO- web"}}
+    folder = create("scaled", {"web": web}, volumes={"data": None})
+    deploy(folder)
+    inside("scaled:web@1", "touch", "/first")
+    assert "scale" in deploy(folder, scale=2).stdout
+    assert [inside(f"scaled:web@{number}", "hostname") for number in (1, 2)] == ["web\n", "web-2\n"]
+    deploy(folder, scale=1)
+    errors = deploy(folder, code=1, command=["sh", "-c", "echo no payments; exit 3"], deploy=START_FIRST).stderr
+    excerpt = {line.strip() for line in errors.splitlines() if line.startswith("  ")}
+    assert "no payments" in excerpt and "the additional replica 2" in errors and ".service" not in errors, errors
+    assert not any(word in line for line in excerpt for word in ("systemd", "conmon", "container create")), errors
+    keys = {"healthcheck": {"test": "echo no database; false"}, "x-martlet": {"Update": "deadline=6s"}}
+    assert "does not pass: exit code 1: no database" in deploy(folder, code=1, command=SERVE, **keys).stderr
+    assert compose(folder, "exec", "web", "ls", "/first").stdout == "/first\n"
+    compose(folder, "down", "--volumes", "--yes")
+
+
+@contextlib.contextmanager
+def always_served(domain):
+    """Every request for the domain during the block must succeed."""
+    ended = threading.Event()
+
+    def failures():
+        answers = []
+        while not ended.wait(0.1):
+            answers.append(acme.curl(f"https://{domain}/", "10.99.0.1", "--fail", ca=None))
+        assert answers
+        return [answer.stderr for answer in answers if answer.returncode]
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        client = pool.submit(failures)
+        try:
+            yield
+        finally:
+            ended.set()
+    assert client.result() == []
+
+
+@slow
+def test_a_site_with_a_volume_stays_up_when_it_is_scaled_and_starts_first():
+    web = {"command": SERVE, "volumes": ["data:/data"], "x-martlet": {"domains": ["media.localhost"]}}
+    folder = create("media", {"web": web}, volumes={"data": None})
+    deploy(folder)
+    inside("media:web.service", "touch", "/data/upload")
+    plan = json.loads(deploy(folder, "--dry-run", "--json", environment={"RELEASE": "2"}).stdout)
+    assert [outage["domains"] for outage in plan["outages"]] == [["media.localhost"]], plan
+    assert "start-first" in plan["outages"][0]["remedy"], plan
+    with always_served("media.localhost"):
+        assert "replace" in deploy(folder, scale=2).stdout
+        deploy(folder, scale=1)
+        assert "outage" not in deploy(folder, environment={"RELEASE": "3"}, deploy=START_FIRST).stderr
+    assert inside("media:web@1", "sh", "-c", "echo $RELEASE /data/*") == "3 /data/upload\n"
+    compose(folder, "down", "--volumes", "--yes")
 
 
 @slow

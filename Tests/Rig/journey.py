@@ -71,7 +71,7 @@ def slow_requests():
 
 def test_one_command_makes_it_an_https_site():
     progress = SHOP.deploy().stderr
-    assert progress.index("db: healthy") < progress.index("web: starting"), progress
+    assert progress.index("db: healthy") < progress.index("web: healthy"), progress
     assert "'cache', 'invoices', 'seed', 'web' is lost at each restart" in progress, progress
     healthy = {name: row["healthy"] for name, row in services().items() if name != "seed"}
     assert healthy == {"db": 1, "cache": 1, "web": 3, "invoices": 1, "report": 0}, healthy

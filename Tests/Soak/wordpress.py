@@ -10,7 +10,7 @@ BLOG = Site(ROOT / "Tests" / "WordPress", "images/rows.php", "Hello from WordPre
 def test_one_command_makes_it_an_https_site():
     progress = BLOG.deploy().stderr
     assert "/data' becomes the volume 'blog.data'" in progress
-    assert progress.index("install: completed") < progress.index("web: starting"), progress
+    assert progress.index("install: completed") < progress.index("web: healthy"), progress
 
 
 def test_a_new_version():

@@ -3,16 +3,16 @@ internal import CommandBase
 internal import EventLoop
 internal import Projects
 
-/// Prints a line whenever a service reaches another state. A terminal also gets a line that changes.
+/// Shows a deployment. A terminal has one line for each service, which changes in place. A log gets
+/// a line when a service first fails, and when it is done.
 final class DeploymentDisplay {
     private let session: CommandContext
     private let began: Instant
-    /// Each state is printed once, because a service that keeps failing goes through them again.
+    /// Each is printed once, because a service that keeps failing goes through its states again.
     private var printed: Set<[String]> = []
+    private var lines: [DeploymentProgress.Line] = []
     private var isRollingBack = false
     private var lastLine: Instant
-    /// What the deployment waits for.
-    private(set) var open: String?
 
     private static let silence = Instant.Span.seconds(20)
 
@@ -20,24 +20,54 @@ final class DeploymentDisplay {
         (self.session, began, lastLine) = (session, session.loop.now, session.loop.now)
     }
 
+    /// What the deployment waits for.
+    var open: String? {
+        let unfinished = lines.filter { !$0.isDone }
+        return (unfinished.first { $0.state != "waiting" } ?? unfinished.first)?.text
+    }
+
     func show(_ progress: DeploymentProgress) {
         if let cause = progress.rollback, !isRollingBack {
-            (isRollingBack, printed) = (true, [])
+            (isRollingBack, printed, lines) = (true, [], [])
             print("rolling back: \(cause)")
         }
-        for line in progress.lines
-        where printed.insert([line.service, line.state, "\(line.count)"]).inserted {
+        guard progress.outcome == nil else { return finish() }
+        guard exchange(&lines, with: progress.lines) != lines else { return }
+        guard !session.terminal.canRedraw else { return draw() }
+        for line in lines
+        where (line.isDone || line.isFailing)
+            && printed.insert([line.service, line.state]).inserted
+        {
             print(line.text)
         }
-        let unfinished = progress.lines.filter { !$0.isDone }
-        let next = (unfinished.first { $0.state != "waiting" } ?? unfinished.first)?.text
-        if next != open, let next { session.terminal.show(bar: next.printable) }
-        open = next
     }
 
     func remind() {
+        if session.terminal.canRedraw, !lines.isEmpty { return draw() }
         guard session.loop.now.since(lastLine) >= DeploymentDisplay.silence else { return }
         print(open ?? "waiting for the leading scheduler")
+    }
+
+    /// If the screen is too small for all, the services that are done give way.
+    private func draw() {
+        let room = max(1, session.terminal.size.rows - 1)
+        let shown = lines.count <= room ? lines : Array(lines.filter { !$0.isDone }.prefix(room))
+        session.terminal.show(bars: shown.map(row))
+    }
+
+    /// The lines of the services that are done stay on the screen.
+    private func finish() {
+        guard session.terminal.canRedraw else { return }
+        for line in lines where line.isDone {
+            session.terminal.printError(TerminalText.escape(row(line)))
+        }
+        lines = []
+    }
+
+    private func row(_ line: DeploymentProgress.Line) -> String {
+        let width = lines.map(\.service.count).max() ?? 0
+        return line.service + String(repeating: " ", count: width - line.service.count + 2)
+            + line.state + (line.detail.isEmpty ? "" : " (\(line.detail))")
     }
 
     private func print(_ text: String) {

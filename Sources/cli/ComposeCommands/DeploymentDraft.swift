@@ -110,6 +110,7 @@ struct DeploymentDraft {
             latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
         inputs.mountsImages = mountsImages ?? view.mountsImages(inProject: project.name)
         inputs.fileImages = fileImages ?? [:]
+        inputs.unitsWithData = view.unitsWithData(inProject: project.name)
         mountsImages = inputs.mountsImages
         return inputs
     }
@@ -173,6 +174,7 @@ extension DeploymentRequest.Service {
             unit.service, unit: unit.name, text: unit.text, dependencies: dependencies,
             restartsWith: unit.dependencies.filter(\.restarts).map(\.service),
             externalVolumes: unit.externalVolumes)
+        (peers, remedy) = (unit.peers, unit.remedy)
     }
 }
 

@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import Placement
 internal import Plans
 internal import Readiness
 internal import Records
@@ -97,8 +98,14 @@ struct Deployment {
     private func timer(for service: ProjectService, _ name: UnitName, _ status: ServiceStatus)
         -> ServiceTimer
     {
-        let file = UnitFile(view.desiredText(of: service, in: record))
-        let policy = UnitSpec(file, of: name).update
+        let text = view.desiredText(of: service, in: record)
+        let file = UnitFile(text)
+        var policy = UnitSpec(file, of: name).update
+        if service.change == .add, policy.healthy == UpdatePolicy().healthy,
+            RuntimeOptions(text, of: service.unit).health?.watchesContainer == true
+        {
+            policy.healthy = Limits.watchedStart
+        }
         let isUpdate =
             record.phase == .deploying && service.change == .update && !service.wasFailing
         return ServiceTimer(
@@ -120,7 +127,7 @@ struct Deployment {
             guard isExcused(service) else { return fail(service, failure) }
             excused.append(failure)
         }
-        for index in record.services.indices { applyIfDue(index) }
+        for index in indices(first: \.wasFailing) { applyIfDue(index) }
         let open = record.services.filter { service in
             guard ![.remove, .ignore].contains(service.change) else { return false }
             guard let timer = timers[service.unit] else { return true }
@@ -160,7 +167,7 @@ struct Deployment {
     private mutating func applyIfDue(_ index: Int) {
         let service = record.services[index]
         guard [.add, .update].contains(service.change), service.step == .notApplied,
-            service.dependencies.allSatisfy(isMet)
+            service.dependencies.allSatisfy(isMet), !waitsForPeer(service)
         else { return }
         for (index, old) in record.services.enumerated()
         where service.replaces.contains(old.unit) && old.step == .notApplied {
@@ -173,11 +180,33 @@ struct Deployment {
         write(view.projectUnits[service.unit]?.wanted, at: index, as: .applied)
     }
 
+    /// A member of a cluster that is down anyway goes before those that would have to wait for it.
+    private func indices(first isDown: (ProjectService) -> Bool) -> [Int] {
+        let down = record.services.map { service in
+            record.services.contains(where: service.isPeer) && isDown(service)
+        }
+        return down.indices.filter { down[$0] } + down.indices.filter { !down[$0] }
+    }
+
+    /// Members that are new, or down already, wait for nobody: they may need each other to start.
+    private func waitsForPeer(_ service: ProjectService) -> Bool {
+        let stopped = { (member: ProjectService) in
+            member.change == .update
+                ? [member] : record.services.filter { member.replaces.contains($0.unit) }
+        }
+        guard stopped(service).contains(where: { !$0.wasFailing && $0.step == .notApplied }) else {
+            return false
+        }
+        return record.services.filter(service.isPeer).contains { peer in
+            stopped(peer).contains { $0.step != .notApplied }
+                && timers[peer.unit].map { hasPassed(peer, $0) } != true
+        }
+    }
+
     private static let replacing = "/replacing"
 
     private mutating func waitForReplaced(by service: ProjectService) {
-        let detail = "'\(service.replaces.joined(separator: "', '"))' has not stopped"
-        let status = ServiceStatus(state: .started, detail: detail)
+        let status = ServiceStatus(state: .started, detail: "what it replaces has not stopped")
         let key = service.unit + Deployment.replacing
         let timer = timers[key] ?? ServiceTimer(UpdatePolicy(), status, at: now)
         timers[key] = timer
@@ -208,9 +237,11 @@ struct Deployment {
     // MARK: Rolling back
 
     private mutating func rollBack() {
-        for (index, service) in record.services.enumerated()
-        where [.add, .update, .remove].contains(service.change) && service.step != .restored {
-            guard successorsHaveLeft(service) else { continue }
+        for index in indices(first: isDown) {
+            let service = record.services[index]
+            guard [.add, .update, .remove].contains(service.change), service.step != .restored,
+                successorsHaveLeft(service), !waitsForRestoredPeer(service)
+            else { continue }
             write(view.projectUnits[service.unit]?.before, at: index, as: .restored)
         }
         guard operations.isEmpty else { return }
@@ -222,20 +253,40 @@ struct Deployment {
                 continue
             }
             if hasPassed(service, timer) { continue }
-            // One that was down before may only have been on its way, so it gets time unless it fails.
-            let isStillFailing = service.wasFailing && timer.status.state >= .failing
-            let terms =
-                service.wasFailing
-                ? timer.terms.inRecovery : timer.terms.inDeployment(isAlone: false)
-            guard
-                let cause = isStillFailing
-                    ? timer.status.detail : timer.failure(under: terms, at: now)
-            else { return }
+            guard let cause = failure(ofRestored: service, timer) else { return }
             unhealthy.append("service '\(service.name)': \(cause.isEmpty ? "not healthy" : cause)")
         }
         finish(.rolledBack, unhealthy: unhealthy) { [view] in
             [.add, .remove].contains($0.change) && view.projectUnits[$0.unit]?.before == nil
         }
+    }
+
+    /// One that has failed looks well for a moment after each restart.
+    private func isDown(_ service: ProjectService) -> Bool {
+        view.owner(of: record.failedUnit) == service.unit || !judge.status(of: service).isReady
+    }
+
+    /// A member that does not recover holds up the others only until it is given up.
+    private func waitsForRestoredPeer(_ service: ProjectService) -> Bool {
+        let peers = record.services.filter {
+            $0.isPeer(of: service) && $0.change == .update && $0.step == .restored
+        }
+        guard !peers.isEmpty, service.change == .update, !isDown(service),
+            view.projectUnits[service.unit]?.before != view.state(ofUnit: service.unit)
+        else { return false }
+        return peers.contains { peer in
+            guard let timer = timers[peer.unit] else { return true }
+            return !hasPassed(peer, timer) && failure(ofRestored: peer, timer) == nil
+        }
+    }
+
+    /// One that was down before may only have been on its way, so it gets time unless it fails.
+    private func failure(ofRestored service: ProjectService, _ timer: ServiceTimer) -> String? {
+        guard service.wasFailing else {
+            return timer.failure(under: timer.terms.inDeployment(isAlone: false), at: now)
+        }
+        return timer.status.state >= .failing
+            ? timer.status.detail : timer.failure(under: timer.terms.inRecovery, at: now)
     }
 
     /// Whether the units that have taken over the service's volumes or ports have given them back.

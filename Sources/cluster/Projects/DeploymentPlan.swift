@@ -53,6 +53,8 @@ package struct DeploymentPlan {
     package private(set) var writes: [GuardedWrite] = []
     /// The services that the file no longer has, and that keep running.
     package private(set) var orphans: [String] = []
+    /// The services that have no running container for a while.
+    package private(set) var outages: [Outage] = []
 
     private let keys: ProjectKeys
     private let previous: ProjectRecord
@@ -83,6 +85,7 @@ package struct DeploymentPlan {
         try refuseForeignVolumes(in: request.project, view.volumes ?? [])
         try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
+        outages = request.services.compactMap { outage(of: $0, view) }
         guard !isSettled(judge) || !request.edited.isEmpty else { return }
         record = ProjectRecord(
             version: previous.version + 1, phase: .deploying, services: entries.map(\.service),
@@ -166,6 +169,7 @@ package struct DeploymentPlan {
             wanted.restarts += 1
         }
         var entry = entry(service, request.unit, wanted: wanted, judge)
+        entry.service.peers = request.peers
         if isNamed, !previous.isActive { entry.service.earlierRun = [] }
         return entry
     }
@@ -175,19 +179,14 @@ package struct DeploymentPlan {
     private func mayKeep(
         _ stored: ProjectUnitState, for request: DeploymentRequest.Service, _ spec: UnitSpec
     ) -> Bool {
-        let settings = [stored.text, request.text].map { text in
-            UnitFile(text).settings.filter {
-                ![LifecycleOptions.section, RelativeMount.section].contains($0.section)
-                    && ($0.section, $0.key) != ("X-Martlet", "Count")
-            }.map { [$0.section, $0.key, $0.value] }
-        }
         var kept = UnitSpec(stored.text, of: request.unit)
         kept.count = spec.count
         let hasEnded =
             view.jobState(of: request.unit.description) != nil && spec.lifecycle.ending != .never
         let mounts = [stored.text, request.text].map { RelativeMount.attached(in: UnitFile($0)) }
         let hasRun = spec.schedule == nil && view.jobState(of: request.unit.description) != nil
-        return settings[0] == settings[1] && (mounts[0] == mounts[1] || hasRun)
+        return TextComparison(stored.text, request.text, of: request.unit).runsAlike
+            && (mounts[0] == mounts[1] || hasRun)
             && (kept.lifecycle == spec.lifecycle || hasEnded)
     }
 
@@ -240,12 +239,13 @@ package struct DeploymentPlan {
                 guard let wanted = new.wanted else { continue }
                 let ours = UnitSpec(wanted.text, of: new.name).keeping(where: existing.contains)
                 let shared = ours.volumes.first(where: theirs.volumes.contains)
-                let stopsFirst = new.service.name == old.service.name && !ours.lifecycle.overlaps
-                if old.wanted == nil,
-                    stopsFirst || shared != nil || !ports.isDisjoint(with: ours.ports)
-                {
+                let isSame = new.service.name == old.service.name
+                let stopsFirst =
+                    (isSame && !ours.lifecycle.overlaps || shared != nil)
+                    && !(isSame && ours.mayJoin(theirs, as: new.name))
+                if old.wanted == nil, stopsFirst || !ports.isDisjoint(with: ours.ports) {
                     entries[index].service.replaces.append(old.service.unit)
-                } else if let shared, new.stored == nil {
+                } else if let shared, new.stored == nil, !isSame {
                     throw .failed(
                         "the new service '\(new.service.name)' has the \(shared) of "
                             + "'\(old.service.name)', which is no longer in the file but still runs. "
@@ -320,6 +320,19 @@ extension DeploymentPlan.Entry {
             wanted == nil
             ? .remove
             : before == nil ? .add : wanted == stored && wanted == before ? .keep : .update
+    }
+}
+
+extension UnitSpec {
+    /// Whether this template may start beside the plain unit that its service has had. Its own
+    /// containers share their volumes too, except those of which each has its own.
+    fileprivate func mayJoin(_ old: UnitSpec, as name: UnitName) -> Bool {
+        name.isTemplate && keepsData && !isExclusive && !isJob && lifecycle.surges
+            && (count ?? 0 > 1 || surplus > 0)
+            && volumes.allSatisfy { volume in
+                let first = volume.resolved(for: name.instance(1))
+                return first == volume || !old.volumes.contains(first)
+            }
     }
 }
 

@@ -1,3 +1,4 @@
+internal import Base
 package import ClusterModel
 package import Wire
 
@@ -14,16 +15,15 @@ package struct DeploymentProgress: Equatable {
         /// One word, such as "waiting" or "healthy".
         package let state: String
         package let detail: String
-        /// The instances that are done.
-        package var count = 0
 
+        package var isFailing: Bool { ["failing", "failed"].contains(state) }
         package var isDone: Bool {
             ["healthy", "completed", "scheduled", "removed"].contains(state)
         }
         package var text: String { "\(service): \(state)" + (detail.isEmpty ? "" : " (\(detail))") }
     }
 
-    /// The services that the deployment changes, and the others while they are not healthy.
+    /// One for each service that the deployment changes, and for the others while they are not healthy.
     package private(set) var lines: [Line] = []
     /// Why the project is being rolled back; nil if it is not.
     package private(set) var rollback: String?
@@ -47,7 +47,12 @@ package struct DeploymentProgress: Equatable {
             return
         }
         let judge = ServiceJudge(view)
-        lines = record.services.compactMap { DeploymentProgress.line($0, record, judge) }
+        let all = record.services.compactMap { DeploymentProgress.line($0, record, judge) }
+        // A service has two entries while its unit gets another name.
+        lines = all.map(\.service).withoutRepeats.compactMap { name in
+            let own = all.filter { $0.service == name }
+            return own.first { !$0.isDone } ?? own.first { $0.state != "removed" } ?? own.first
+        }
     }
 
     private static func outcome(of project: String, _ record: ProjectRecord) -> Outcome {
@@ -78,15 +83,15 @@ package struct DeploymentProgress: Equatable {
         guard let status = judge.status(of: service, in: record) else {
             if record.phase == .rollingBack, service.step != .restored {
                 let others = record.services.filter { $0.replaces.contains(service.unit) }
-                guard !others.isEmpty else { return nil }
-                return line("waiting", "for \(others.map(\.unit).joined(separator: ", ")) to stop")
+                guard others.isEmpty else { return line("waiting", "for its successor to stop") }
+                return service.change == .update ? line("waiting", "for its turn") : nil
             }
             guard service.step == .notApplied else {
                 return line(
                     judge.isGone(service.unit, isStrict: false) ? "removed" : "stopping", "")
             }
             guard record.phase == .deploying, service.change != .remove else { return nil }
-            let others = service.dependencies.map(\.service) + service.replaces
+            let others = awaited(by: service, record, judge)
             return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
         }
         guard service.change != .keep || !status.isReady else { return nil }
@@ -97,6 +102,19 @@ package struct DeploymentProgress: Equatable {
             status.state == .started
             ? "starting" : status.state == .busy ? "running" : "\(status.state)"
         let detail = [count, status.detail].filter { !$0.isEmpty }.joined(separator: "; ")
-        return Line(service: service.name, state: state, detail: detail, count: status.healthy)
+        return line(state, detail)
+    }
+
+    /// Its dependencies and the members of its cluster that are on their way, and what it replaces.
+    private static func awaited(
+        by service: ProjectService, _ record: ProjectRecord, _ judge: ServiceJudge
+    ) -> [String] {
+        let others = record.services.filter { other in
+            let isNeeded = service.dependencies.contains { $0.service == other.name }
+            return (isNeeded || other.isPeer(of: service) && other.step == .applied)
+                && ![.remove, .ignore].contains(other.change)
+                && judge.status(of: other, in: record)?.isReady != true
+        }
+        return others.map(\.name) + (service.replaces.isEmpty ? [] : ["its predecessor to stop"])
     }
 }

@@ -12,6 +12,10 @@ package struct DeploymentRequest {
         package let restartsWith: [String]
         /// The volumes that it names, but that do not belong to the project.
         let externalVolumes: [String]
+        /// The members of its database cluster, of which one is updated at a time.
+        package var peers: [String] = []
+        /// The change to the file with which an update would not interrupt it, if there is one.
+        package var remedy: String?
 
         package init(
             _ name: String, unit: UnitName, text: String, dependencies: [ServiceDependency] = [],

@@ -4,6 +4,12 @@ internal import Base
 enum Limits {
     /// A service has no traffic before it is healthy, so `service_started` waits this long for that.
     static let startedDependency = Instant.Span.seconds(10)
+    /// How long a new service must stay healthy if its machine has watched its container already.
+    static let watchedStart = Instant.Span.seconds(1)
+    /// The lines of a failed service's log that are kept, and the characters of each.
+    static let (logLines, logLineLength) = (20, 300)
+    /// The hexadecimal digits that a message shows of a digest.
+    static let digest = 12
     /// The least time that an updated instance gets to pass its container's check.
     static let shortestCheck = Instant.Span.seconds(30)
     /// Characters of a secret's name before its version.

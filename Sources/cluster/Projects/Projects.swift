@@ -1,6 +1,7 @@
 /// The services of a Compose file, which are deployed and rolled back together (proto/project.proto).
 ///
 /// - `DeploymentPlan` compares the wanted services with the cluster, and begins a deployment.
+/// - `Outage` is a service that a plan interrupts, and `LogExcerpt` what a failed one has logged.
 /// - `ProjectSecrets` gives each value of a secret a name of its own, so that it can be rolled back.
 /// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
 ///   dependencies, and restores all of them if one does not become healthy.
@@ -11,7 +12,9 @@
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
 /// - A rollback starts no job, and no service that had ended.
-/// - A unit never runs beside the one whose volumes or ports it takes over.
+/// - A unit never runs beside the one whose ports it takes over. The same holds for volumes, unless
+///   the service's own containers share them.
+/// - Of the healthy members of a database cluster, one is updated or restored at a time.
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
@@ -72,6 +75,13 @@ extension ProjectRecord {
     }
 }
 
+extension ProjectService {
+    /// Whether the two are members of one database cluster.
+    func isPeer(of other: ProjectService) -> Bool {
+        peers.contains(other.name) || other.peers.contains(name)
+    }
+}
+
 extension ProjectUnitState {
     init(_ spec: UnitWish) {
         self.init(
@@ -123,6 +133,17 @@ extension ClusterView {
         else { return nil }
         return "'\(service.name)' exited with code \(code). For its output, run "
             + "'martlet compose logs \(service.name)'"
+    }
+
+    /// The project's units that have data, unless they are scaled to 0.
+    package func unitsWithData(inProject project: String) -> Set<UnitName> {
+        let units = (projects[project]?.services ?? []).compactMap { UnitName(exactly: $0.unit) }
+        return Set(
+            units.filter { name in
+                guard let desired = desiredStates[name.description] else { return false }
+                let spec = UnitSpec(desired.text, of: name)
+                return (spec.keepsData || !spec.volumes.isEmpty) && desired.instanceCount(spec) != 0
+            })
     }
 
     /// The machines that have an instance of the service, online or not.

@@ -77,6 +77,15 @@ struct ServiceJudge {
     func status(of service: ProjectService, expecting expected: ProjectUnitState? = nil)
         -> ServiceStatus
     {
+        var status = unitStatus(of: service, expecting: expected)
+        status.detail = ServiceWording(service, view).translate(status.detail)
+        return status
+    }
+
+    /// Its detail speaks of units, as do the scheduler's reasons in it.
+    private func unitStatus(of service: ProjectService, expecting expected: ProjectUnitState?)
+        -> ServiceStatus
+    {
         guard let name = UnitName(exactly: service.unit),
             let desired = view.desiredStates[service.unit]
         else { return ServiceStatus(state: .failing, detail: "'\(service.unit)' does not exist") }
@@ -213,7 +222,8 @@ struct ServiceJudge {
             view.currentLocations(unit).compactMap { place -> ServiceStatus? in
                 guard let report = place.report else { return nil }
                 guard report.hash == desired.hash || !report.pulling.isEmpty else {
-                    return ServiceStatus(state: .starting, detail: "'\(unit)' is stopping")
+                    let verb = place.assignment?.target == .running ? "starting" : "stopping"
+                    return ServiceStatus(state: .starting, detail: "'\(unit)' is \(verb)")
                 }
                 let status = status(of: unit, place, desired, spec)
                 let counts = [.started, .pulling, .failing].contains(status.state)
@@ -253,7 +263,7 @@ struct ServiceJudge {
             let result = view.jobResults(of: name.description).first
             return ServiceStatus(
                 state: .failed,
-                detail: "the job '\(name)' \(view.jobSummary(of: name.description) ?? "failed")",
+                detail: "'\(name)' \(view.jobSummary(of: name.description) ?? "failed")",
                 unit: result?.unit ?? "", machine: result?.machine ?? "")
         case nil: break
         }

@@ -8,6 +8,8 @@ package struct LogQuery: Equatable, Sendable {
     package let machine: String
     /// In nanoseconds since 1970.
     package let since: UInt64
+    /// Asks for many whole entries, each a line of JSON.
+    package var isJSON = false
 }
 
 /// What completes a call of `LeaderLoop`.

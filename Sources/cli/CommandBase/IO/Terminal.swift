@@ -37,7 +37,8 @@ package final class Terminal {
     /// What Ctrl-C does now; nil when it simply ends the process.
     package var interrupt: (() -> Void)?
     private var kept: [UInt8] = []
-    private var hasBar = false
+    /// The lines on the screen that the next output replaces.
+    private var barCount = 0
     /// Why results could not be written. Nothing more is written then.
     package private(set) var writeError: String?
 
@@ -127,17 +128,28 @@ package final class Terminal {
     }
 
     /// The one line that changes: on a terminal only.
-    package func show(bar: String) {
+    package func show(bar: String) { show(bars: [bar]) }
+
+    /// Whether several lines can change in place.
+    package var canRedraw: Bool { err.isTerminal && isCapable }
+
+    /// Replaces the lines that change. More than one needs `canRedraw`.
+    package func show(bars: [String]) {
         guard err.isTerminal else { return }
         flush()
-        _ = err.write(Array(("\r\u{1B}[K" + TerminalText.escape(bar).prefix(columns - 1)).utf8))
-        hasBar = true
+        let text = bars.map { TerminalText.escape($0).prefix(columns - 1) }.joined(separator: "\n")
+        _ = err.write(Array((barErasure + text).utf8))
+        barCount = bars.count
     }
 
     package func eraseBar() {
-        guard hasBar else { return }
-        hasBar = false
-        _ = err.write(Array("\r\u{1B}[K".utf8))
+        guard barCount > 0 else { return }
+        _ = err.write(Array(barErasure.utf8))
+        barCount = 0
+    }
+
+    private var barErasure: String {
+        "\r\u{1B}[K" + String(repeating: "\u{1B}[A\u{1B}[K", count: max(0, barCount - 1))
     }
 
     // MARK: The whole screen

@@ -13,6 +13,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var volumes: Set<UnitVolume>
         /// The latent volumes of the project's present units.
         package var latentVolumes: Set<UnitVolume>
+        /// The project's running units that have volumes. Their services keep these names.
+        package var unitsWithData: Set<UnitName> = []
         /// A large path that is only read may become a `FileImage`.
         package var mountsImages = true
         /// The reference of each `LocalImage` that was pushed, by its path.
@@ -48,6 +50,10 @@ package struct ComposeConversion: Equatable, Sendable {
         /// The volumes that it names and that the project does not own.
         package var externalVolumes: [String]
         package var localImages: [LocalImage]
+        /// The services that are members of one database cluster with it.
+        package var peers: [String]
+        /// The change to the file with which an update would not interrupt it, if there is one.
+        package var remedy: String?
 
         /// Such as "web@.container".
         package var fileName: String {

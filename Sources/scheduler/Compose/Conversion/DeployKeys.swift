@@ -1,8 +1,8 @@
 internal import UnitFiles
 
-/// Placement, restarts, replicas and updates.
+/// Placement, restarts and updates.
 extension ServiceConverter {
-    private var deploy: Node? { node["deploy"] }
+    var deploy: Node? { node["deploy"] }
 
     func convertPlacement() throws {
         try deploy?.allow([
@@ -36,7 +36,7 @@ extension ServiceConverter {
         }
     }
 
-    private func isOnePerMachine() throws -> Bool {
+    func isOnePerMachine() throws -> Bool {
         try deploy?["placement"]?["max_replicas_per_node"]?.integer() == 1
     }
 
@@ -144,58 +144,7 @@ extension ServiceConverter {
             }
     }
 
-    // MARK: Instances
-
-    /// Chooses between a template and a plain unit, and returns its name.
-    func convertInstances() throws -> UnitName {
-        let template = try unitName(of: service.label, isTemplate: true)
-        var draft = unit
-        addOptions(to: &draft)
-        let spec = UnitSpec(draft.text, of: template)
-        let hasData = spec.keepsData || !spec.volumes.isEmpty
-        let isJoined = project.active.contains { $0.joined.values.contains(service.name) }
-        let isSingle =
-            service.replicas == 1
-            && (hasData || service.isJob || isJoined || !service.joined.isEmpty)
-        let isTemplate = !service.isGlobal && !isSingle
-        if service.isGlobal {
-            if !service.options.isOn("Global") { add("X-Martlet", "Global", "yes", node) }
-            ignore(["replicas"], of: deploy, "a global service runs once on each machine")
-            if hasSharedData {
-                note("each machine has its own copy of its volumes", deploy ?? node)
-            }
-        }
-        if isTemplate {
-            add("X-Martlet", "Count", "\(service.replicas)", deploy?["replicas"] ?? node)
-        }
-        if isTemplate, service.replicas > 1 { try placeReplicas(of: template, spec) }
-        let isExclusive =
-            try hasHostPort || !spec.publicPorts.isEmpty || spec.isExclusive || isOnePerMachine()
-        try convertUpdate(
-            maySurge: isTemplate && !hasData && !isExclusive && !service.isJob,
-            isWanted: !mayFinish || isAwaited)
-        return isTemplate ? template : try unitName(of: service.label)
-    }
-
-    private func placeReplicas(of template: UnitName, _ spec: UnitSpec) throws {
-        let origin = deploy?["replicas"] ?? node
-        let isApart = try isOnePerMachine() || hasHostPort
-        if hasSharedData, spec.keepsData, spec.machine == nil {
-            guard !isApart else {
-                throw fail(
-                    "its replicas share data, which is on one machine, but need a machine each; "
-                        + "remove the "
-                        + "published port or 'max_replicas_per_node', or set 'Ephemeral: true' in "
-                        + "'x-martlet'",
-                    at: origin.place)
-            }
-            add("X-Martlet", "MachineOf", template.instance(1).description, origin)
-            note("its replicas run on one machine, because they share data", origin)
-        } else if isApart, spec.machine == nil {
-            add("X-Martlet", "Conflicts", "\(service.label)@*.service", origin)
-            note("each of its replicas needs a machine of its own", origin)
-        }
-    }
+    // MARK: Updates
 
     /// A job needs no such options: it ends, and it never overlaps.
     private func convertLifecycle(order: String?, isServing: Bool) {
@@ -212,7 +161,8 @@ extension ServiceConverter {
         if ending != .never { add(LifecycleOptions.section, "Ends", ending.rawValue, node) }
     }
 
-    private func convertUpdate(maySurge: Bool, isWanted: Bool) throws {
+    func convertUpdate(isTemplate: Bool, _ second: SecondContainer) throws {
+        let isWanted = !mayFinish || isAwaited
         let config = deploy?["update_config"]
         try config?.allow([
             "parallelism", "delay", "monitor", "failure_action", "max_failure_ratio", "order",
@@ -228,12 +178,18 @@ extension ServiceConverter {
         let order = try config?["order"]?.choice(["start-first", "stop-first"])
         convertLifecycle(order: order, isServing: isWanted)
         var words = parallel > 1 ? ["parallel=\(parallel)"] : []
-        if maySurge, order.map({ $0 == "start-first" }) ?? isWanted {
+        if isTemplate, second.isAllowed(by: order, isWanted: isWanted) {
             words.append("surge=\(parallel)")
         } else if order == "start-first" {
             ignore(["order"], of: config, "a second container cannot have its data or its port")
         }
+        remedy = second.remedy(order: order, replicas: service.replicas)
         let watch = try ["delay", "monitor"].compactMap { try config?[$0]?.milliseconds() }.max()
+        if isTemplate, !service.isJob, order == nil, watch == nil,
+            service.options.value("Update") == nil
+        {
+            add(LifecycleOptions.updateSection, "Pace", "quick", node)
+        }
         // A check has proved more than a second of running would.
         let isChecked = unit.lines.contains { ["Check=tcp", "Check=container"].contains($0.text) }
         if let span = watch ?? (isChecked ? 1_000 : nil) {

@@ -77,7 +77,7 @@ extension ServiceConverter {
             options.port ?? domains.first?.port
             ?? declared.flatMap { isAmbiguous($0, ports) ? nil : $0 }
         let isServed = !domains.isEmpty || options.port != nil
-        let isPeer = hasCheck && domains.isEmpty && hasPeers
+        let isPeer = hasCheck && domains.isEmpty && !peers.isEmpty
         let check = isPeer ? "none" : hasCheck ? "container" : isServed ? "tcp" : "none"
         if isPeer {
             addSection(
@@ -113,17 +113,21 @@ extension ServiceConverter {
 
     /// Members of a database cluster become healthy only after they have reached each other, so
     /// their names must not wait for that. They show as services of one image with separate data.
-    private var hasPeers: Bool {
-        guard hasSharedData, service.replicas == 1, let image = node["image"]?.scalar else {
-            return false
-        }
+    var peers: [String] {
+        guard hasSharedData, service.replicas == 1, !service.isJob,
+            let image = node["image"]?.scalar
+        else { return [] }
         let own = (context.mounts[service.name] ?? []).map(\.source)
-        return project.active.contains { other in
-            !other.isJob && other.node["image"]?.scalar == image
-                && context.mounts[other.name]?.contains {
-                    !$0.isReadOnly && !own.contains($0.source)
-                } == true
+        let isOtherData = { (mount: Mount) in
+            switch mount.source {
+            case .volume, .local, .host: !mount.isReadOnly && !own.contains(mount.source)
+            case .anonymous, .tmpfs, .image: false
+            }
         }
+        return project.active.filter { other in
+            !other.isJob && other.node["image"]?.scalar == image
+                && context.mounts[other.name]?.contains(where: isOtherData) == true
+        }.map(\.name)
     }
 
     private func derivedName(_ suffix: String) -> String {

@@ -225,16 +225,17 @@ extension ServiceConverter {
     private func convertHostNames() throws {
         try set("HostName", or: "--hostname", from: "hostname")
         guard hasOwnNetwork, node["uts"] == nil else { return }
-        let isSingle = service.replicas <= 1 && !service.isGlobal
         var hostName = node["hostname"]?.scalar ?? ""
-        if hostName.isEmpty, isSingle {
+        if hostName.isEmpty, try isTemplate(), !service.isJob {
+            nameReplicas()
+        } else if hostName.isEmpty, service.replicas <= 1, !service.isGlobal {
             hostName = service.label
             add("Container", "HostName", hostName, node)
         }
         let check =
             node["healthcheck"]?["test"]?.list?.compactMap(\.scalar).joined(separator: " ") ?? ""
         let names = try ([service.label] + aliases().map(\.name)).filter {
-            $0 != hostName && (isSingle || check.contains($0))
+            $0 != hostName && (!service.isGlobal || check.contains($0))
         }
         guard !names.isEmpty, !service.isJob else { return }
         // The agent overrides this on the container network.
@@ -242,6 +243,16 @@ extension ServiceConverter {
         for name in names {
             add("Container", "AddHost", "\(name):${\(UnitAddress.addressVariable)}", node)
         }
+    }
+
+    /// The first replica is "web" however many there are, and the others are "web-2" and so on. For
+    /// the first, the later assignment replaces the earlier.
+    private func nameReplicas() {
+        let variable = UnitAddress.hostNameVariable
+        let stem = service.label.prefix(Limits.name - "-10000".count)
+        add("Service", "Environment", "\(variable)%i=\(stem)-%i", node)
+        add("Service", "Environment", "\(variable)1=\(service.label)", node)
+        add("Container", "HostName", "${\(variable)%i}", node)
     }
 
     /// The other names by which Docker would let services reach this one.

@@ -18,6 +18,7 @@ final class ServiceConverter {
     /// If it ends with 0, it is not started again.
     var mayFinish = false
     var ending = Lifecycle.Ending.never
+    var remedy: String?
 
     var node: Node { service.node }
     var project: ComposeProject { context.project }
@@ -48,7 +49,7 @@ final class ServiceConverter {
         return ComposeConversion.Unit(
             service: service.name, name: name, text: try validated(as: name),
             dependencies: service.dependencies, externalVolumes: externalVolumes,
-            localImages: localImages)
+            localImages: localImages, peers: peers, remedy: remedy)
     }
 
     /// They come last, and so override what the other keys have set. `Update=` is merged instead.

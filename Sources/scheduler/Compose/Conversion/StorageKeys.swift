@@ -19,7 +19,7 @@ extension ServiceConverter {
             switch mount.source {
             case .volume(let name): try convert(mount, volume: name)
             case .anonymous(let name):
-                let whole = name + (service.replicas > 1 && !service.isGlobal ? "-%i" : "-1")
+                let whole = name + (isReplicated ? "-%i" : "-1")
                 note(
                     "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'",
                     mount.node)

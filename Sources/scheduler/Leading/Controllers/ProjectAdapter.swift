@@ -42,9 +42,9 @@ struct ProjectAdapter: LeaderController {
         if step.needsLog {
             let query = LogQuery(
                 unit: record.failedUnit, machine: record.failedMachine,
-                since: starts[record.id] ?? 0)
+                since: starts[record.id] ?? 0, isJSON: true)
             guard case .lines(let lines)? = pass.queries.ask(.log(query)) else { return nil }
-            step.record?.log = lines
+            step.record?.log = LogExcerpt.lines(of: lines)
         }
         let isNews = record.phase != pass.view.projects[step.project]?.phase
         let line = LogLine(.notice, "project '\(step.project)': \(record.summary)")

@@ -22,7 +22,7 @@ enum LogTail {
         var text: [UInt8] = []
         let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
         // With a start time, an older journalctl prints the first lines instead of the last.
-        var ticket = CallTicket(lines: 1_000)
+        var ticket = CallTicket(lines: 1_000, json: query.isJSON)
         ticket.sinceUs = query.since / 1_000
         let reader = JournalReader(caller, unit, ticket) { text += $0 }
         reader.connect(at: cluster, on: query.machine)
@@ -31,10 +31,9 @@ enum LogTail {
             guard reader.isDone || loop.now >= deadline else { return }
             timer.close()
             reader.close()
-            then(
-                text.split(separator: 0x0A).suffix(lines).map {
-                    String(decoding: $0.prefix(lineLength), as: UTF8.self)
-                })
+            let all = text.split(separator: 0x0A)
+            let kept = query.isJSON ? all : all.suffix(lines).map { $0.prefix(lineLength) }
+            then(kept.map { String(decoding: $0, as: UTF8.self) })
         }
         poll.start(every: interval)
     }

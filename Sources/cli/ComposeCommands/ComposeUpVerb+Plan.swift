@@ -1,0 +1,70 @@
+internal import Base
+internal import CommandBase
+internal import Compose
+internal import Projects
+internal import UnitFiles
+internal import Wire
+
+/// How `up` presents its plan.
+extension ComposeUpVerb {
+    func show(_ plan: DeploymentPlan, of project: ComposeProject, _ session: CommandContext) {
+        if !plan.orphans.isEmpty {
+            session.note(
+                "warning: \(Formatting.names(plan.orphans)) is no longer in the file, and keeps "
+                    + "running. Remove it with --remove-orphans")
+        }
+        if case let names = plan.addedWithoutVolumes, !names.isEmpty {
+            session.note(
+                "what is written in '\(names.joined(separator: "', '"))' is lost at each restart; "
+                    + "give a volume to any service that keeps data")
+        }
+        if dryRun, !noBuild, !project.builds.isEmpty {
+            session.note(
+                "a build may also change \(Formatting.names(project.builds.map(\.service)))")
+        }
+        if !session.isJSON { session.terminal.print(changes(in: plan)) }
+        for outage in plan.outages { session.note("outage: \(outage.text.printable)") }
+        session.terminal.flush()
+    }
+
+    private func changes(in plan: DeploymentPlan) -> String {
+        guard !plan.writes.isEmpty || !plan.record.isActive else {
+            return "this version is being deployed already"
+        }
+        var table = Table(["SERVICE", "ACTION", "CHANGES"])
+        let changed = plan.entries.filter { $0.action != nil }
+        for entry in changed {
+            let name = entry.service.name
+            if let other = changed.first(where: { $0.service.name == name && $0.name != entry.name }
+            ) {
+                guard entry.action != "remove" else { continue }
+                table.add([name, "replace", "the unit \(other.name) becomes \(entry.name)"])
+            } else {
+                table.add([name, entry.action ?? "", entry.changes.joined(separator: ", ")])
+            }
+        }
+        return changed.isEmpty ? "nothing to change" : table.text
+    }
+
+    func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String]) -> JSON {
+        let changes = plan.entries.compactMap { entry in
+            entry.action.map {
+                Rendering.object([
+                    ("service", .string(entry.service.name)), ("unit", .string(entry.service.unit)),
+                    ("action", .string($0)), ("changes", .array(entry.changes.map(JSON.string))),
+                ])
+            }
+        }
+        let outages = plan.outages.map {
+            Rendering.object([
+                ("service", .string($0.service)), ("domains", .array($0.domains.map(JSON.string))),
+                ("remedy", $0.remedy.map(JSON.string) ?? .null),
+            ])
+        }
+        return Rendering.object([
+            ("project", .string(name)), ("version", .integer(Int64(clamping: plan.record.version))),
+            ("changes", .array(changes)), ("urls", .array(urls.map(JSON.string))),
+            ("outages", .array(outages)),
+        ])
+    }
+}
