@@ -213,19 +213,3 @@ package struct ProjectImages {
         return time >= pulled && time - pulled >= seconds
     }
 }
-
-extension DeploymentPlan.Entry {
-    /// The value of `Image=` before and after the deployment; nil if it stays, or the unit is removed.
-    package var imageChange: (old: String?, new: String)? {
-        let images = [stored, wanted].map { UnitFile($0?.text ?? "").value("Container", "Image") }
-        guard action != nil, let new = images[1], new != images[0] else { return nil }
-        return (images[0], new)
-    }
-
-    /// `changes` for people, with each new digest. A unit that replaces another has only its image.
-    package func details(_ isRenamed: Bool) -> [String] {
-        guard let (old, new) = imageChange else { return isRenamed ? [] : changes }
-        let from = old.map { ServiceImage.shortened($0) + " to " } ?? ""
-        return changes.filter { $0 != "Image" } + ["Image \(from)\(ServiceImage.shortened(new))"]
-    }
-}

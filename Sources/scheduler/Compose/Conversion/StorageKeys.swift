@@ -22,7 +22,7 @@ extension ServiceConverter {
             case .anonymous where service.isOneOff:
                 add("Container", "Volume", UnitText.literal(mount.target), mount.node)
             case .anonymous(let name):
-                let whole = name + (service.replicas > 1 && !service.isGlobal ? "-%i" : "-1")
+                let whole = name + (isReplicated ? "-%i" : "-1")
                 note(
                     "'\(mount.target)' is kept in the volume '\(whole.replacing("%i", with: "N"))'"
                         + (mount.isFromImage ? ", because its image has a VOLUME there" : ""),
