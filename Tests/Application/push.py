@@ -35,13 +35,9 @@ def own_files(name):
     return archive.getvalue()
 
 
-def read_layer(folder, name):
-    return registry.Layer((folder / f"{name}.tar.gz").read_bytes(), (folder / f"{name}.digest").read_text().strip())
-
-
 def main(address, folder):
     for name, (layer, settings) in IMAGES.items():
-        below = [read_layer(folder, each) for each in ("base", layer)]
+        below = [registry.read_layer(folder, each) for each in ("base", layer)]
         registry.push(address, f"shop/{name}", "1", registry.image(own_files(name), {"Env": [PATH], **settings}, below))
 
 

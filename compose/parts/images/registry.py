@@ -51,6 +51,11 @@ class Layer(NamedTuple):
     diff_id: str
 
 
+def read_layer(folder: pathlib.Path, name: str) -> Layer:
+    """Reads one that layers.sh has made."""
+    return Layer((folder / f"{name}.tar.gz").read_bytes(), (folder / f"{name}.digest").read_text().strip())
+
+
 def digest(data: bytes) -> str:
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
