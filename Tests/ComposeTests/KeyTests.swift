@@ -27,7 +27,7 @@ import UnitFiles
         ("network_mode: none", "Network=none | Port=none"),
         (
             "environment: {B: 1.10, A: no, C: }",
-            "Environment=A=no\nEnvironment=B=1.1 | !Environment=C"
+            "Environment=A=no\nEnvironment=B=1.1 | !Environment=C="
         ),
         ("user: ':'", "!User="),
         ("entrypoint: ''", #"Entrypoint=[""]"#),

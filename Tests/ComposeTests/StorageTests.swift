@@ -108,10 +108,24 @@ import UnitFiles
     }
 
     @Test(arguments: [
-        ("/data/a:/a", 1), ("/usr/share/a:/a", 1), ("/srv/a:/a", 0), ("/lib/modules:/a:ro", 0),
+        ("/data/a:/a", "it is kept in '/var/host/data/a'"),
+        ("/usr/share/a:/a", "it is kept in '/var/host/usr/share/a'"),
+        ("/data/a.conf:/a:ro", "put it at '/var/host/data/a.conf'"),
+        ("/srv/a:/a", nil), ("/lib/modules:/a:ro", nil), ("/run/a:/a", nil),
     ])
-    func aPathOnTheReadOnlyRootGetsAWarning(mount: String, warnings: Int) throws {
-        #expect(try Converted(web: "volumes: ['\(mount)']").conversion.warnings.count == warnings)
+    func aPathOnTheReadOnlyRootHasASubstitute(mount: String, message: String?) throws {
+        let converted = try Converted(web: "volumes: ['\(mount)']")
+        #expect(converted.messages.contains(message ?? "/var/host") == (message != nil))
+        #expect(
+            try converted.unit().text.contains("Volume=/run/martlet-paths/") == (message != nil))
+    }
+
+    @Test(arguments: [
+        ("./a:/a, ./a/b/c:/b", true), ("./a/b/c:/a, ./a:/b", true), ("./a:/a, ./ab:/b", false),
+    ])
+    func nestedFoldersAreReported(mounts: String, areNested: Bool) throws {
+        let converted = try Converted(web: "volumes: [\(mounts)]")
+        #expect(converted.messages.contains("are kept apart") == areNested)
     }
 
     @Test func aWorkerOfTheSameImageIsNoPeerAndAnAnchorMayExit() throws {

@@ -151,6 +151,12 @@ package struct ComposeUpVerb: Verb {
                 "what is written in '\(names.joined(separator: "', '"))' is lost at each restart; "
                     + "give a volume to any service that keeps data")
         }
+        let added = plan.entries.filter { $0.action == "add" }.map(\.service.name)
+        if case let names = project.servicesWithoutRestart.filter(added.contains), !names.isEmpty {
+            session.note(
+                "unlike in Docker, a service without 'restart' starts again after a failure: "
+                    + Formatting.names(names))
+        }
         if dryRun, !noBuild, !project.builds.isEmpty {
             session.note(
                 "a build may also change \(Formatting.names(project.builds.map(\.service)))")

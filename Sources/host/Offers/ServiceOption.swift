@@ -177,6 +177,10 @@ extension ServiceRegistration {
                 return "invalid domain '\(word)': \(error)"
             }
         }
+        if key == "Domain" {
+            return
+                "a service can have at most \(ServiceDomain.limit) domains; divide them among services"
+        }
         return "invalid value '\(value)' for \(key)=; expected \(option.values)"
     }
 

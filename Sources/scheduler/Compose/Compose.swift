@@ -9,7 +9,7 @@
 ///
 /// Invariants:
 /// - A file means what it means to Docker Compose; Tests/Differential/compose_config.py compares
-///   them.
+///   how they read it, and Tests/Cases/docker what it does.
 /// - Every key is converted, warned about or refused, with its file and line.
 /// - A unit's text depends only on the project's content, and not on its folder or its line
 ///   numbers.

@@ -56,9 +56,7 @@ package struct ComposeProject {
         (active, inactiveServices) = (selection.active, selection.inactive)
         builds = try active.compactMap { try ComposeBuild($0, in: self, loader.messages) }
         secrets = try usedSecrets()
-        if let options = root["x-martlet"] {
-            loader.messages.warn("'x-martlet' has an effect only in a service", at: options.place)
-        }
+        LikelyMistakes.report(in: active, root, loader.messages)
         warnings = loader.messages.warnings
     }
 
@@ -101,6 +99,13 @@ package struct ComposeProject {
     package var pulledImages: [(service: String, name: String)] {
         active.filter { service in !builds.contains { $0.service == service.name } }
             .compactMap { service in service.node["image"]?.scalar.map { (service.name, $0) } }
+    }
+
+    /// The services that Docker would leave stopped after a failure, because they do not say otherwise.
+    package var servicesWithoutRestart: [String] {
+        active.filter {
+            !$0.isJob && $0.node["restart"] == nil && $0.node["deploy"]?["restart_policy"] == nil
+        }.map(\.name)
     }
 
     /// Reads a secret's value. Nil for an external one.

@@ -20,6 +20,9 @@ struct BindMounts {
 
     /// The paths that are or may become volumes.
     private(set) var volumes: [ComposeConversion.LocalVolume] = []
+    /// Indices of `volumes`: by its path, and by each folder the first that is in it.
+    private var volumeAt: [String: Int] = [:]
+    private var firstVolumeIn: [String: Int] = [:]
     private var uses: [String: Use] = [:]
     private var users: [String: [User]] = [:]
     /// By service, the bytes that travel with it.
@@ -154,6 +157,8 @@ struct BindMounts {
             for service in services { sizes[service, default: 0] += tree.size }
         }
         guard let volume = use.volume else { return }
+        volumeAt[path] = volumes.count
+        firstVolumeIn.merge(Path.ancestors(path).map { ($0, volumes.count) }) { first, _ in first }
         volumes.append(
             ComposeConversion.LocalVolume(
                 path: path, shownPath: shown(path), volume: volume, services: services,
@@ -162,6 +167,11 @@ struct BindMounts {
     }
 
     // MARK: Messages
+
+    private func firstVolume(overlapping path: String) -> ComposeConversion.LocalVolume? {
+        let found = [firstVolumeIn[path]] + Path.ancestors(path).map { volumeAt[$0] }
+        return found.compactMap { $0 }.min().map { volumes[$0] }
+    }
 
     private func tooLarge(_ path: String) -> String {
         "'\(shown(path))' does not fit into the \(FileMount.limit >> 10) KiB that travel with a unit"
@@ -185,7 +195,7 @@ struct BindMounts {
 
     private func report(_ use: Use, of path: String, at place: Place, _ messages: Messages) {
         let name = shown(path)
-        if use.volume != nil, let other = volumes.first(where: { Path.overlap($0.path, path) }) {
+        if use.volume != nil, let other = firstVolume(overlapping: path) {
             messages.warn(
                 "'\(name)' and '\(other.shownPath)' are kept apart, and neither shows what is written "
                     + "to the other; mount the same folder in both places", at: place)

@@ -122,6 +122,12 @@ extension ServiceConverter {
         mayFinish =
             !isServer
             && (condition == nil ? hasOwnCommand || isOnlyAnAnchor : condition != "always")
+        if isServer, let condition, condition != "always" {
+            warn(
+                "'restart: \(condition)' has no effect: a service with a port, a domain or a "
+                    + "healthcheck is restarted after every exit", node["restart"] ?? policy ?? node
+            )
+        }
         guard mayFinish else { return }
         if !service.isGlobal { ending = condition == "no" ? .onExit : .onSuccess }
         // These lines also serve a global service, and a machine of an earlier release.

@@ -46,6 +46,7 @@ extension ServiceConverter {
     }
 
     func convertProcess() throws {
+        try addDockerDefaults()
         if let entrypoint = node["entrypoint"] {
             let words = try entrypoint.items().map { try $0.text() }
             add(
@@ -89,10 +90,23 @@ extension ServiceConverter {
                     "invalid name '\(name)' in '\(map?.key ?? "")': expected NAME=VALUE",
                     at: value.place)
             }
-            add(
-                "Container", key, UnitText.word("\(name)=\(value.isNull ? "" : try value.text())"),
-                value)
+            let text = value.isNull ? "" : try value.text()
+            if key == "Environment", text.contains("\r\n"), inherit(name, text, value) { continue }
+            add("Container", key, UnitText.word("\(name)=\(text)"), value)
         }
+    }
+
+    /// podman drops the CR of a CRLF in `--env`, but not in a variable that it takes from its own
+    /// environment. Returns false for a name that systemd does not set.
+    private func inherit(_ name: String, _ text: String, _ origin: Node) -> Bool {
+        guard name.isWord(with: "_"), name.unicodeScalars.first?.isDigit == false else {
+            warn("the line ends in '\(name)' lose their carriage returns; rename it", origin)
+            return false
+        }
+        let assignment = "\(name)=\(text)".fields("%").joined(separator: "%%")
+        add("Service", "Environment", UnitWords.quote(assignment), origin)
+        pass("--env=\(name)", origin)
+        return true
     }
 
     private func convertTerminal() throws {

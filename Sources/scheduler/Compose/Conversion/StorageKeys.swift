@@ -1,6 +1,7 @@
+internal import Base
 internal import UnitFiles
 
-/// `volumes`, `tmpfs`, `secrets` and `configs`.
+/// `volumes`, `secrets` and `configs`.
 extension ServiceConverter {
     /// What is below these is the machine's own, and no application's data.
     private static let volatilePaths = [
@@ -8,6 +9,9 @@ extension ServiceConverter {
     ]
     private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
     private static let writablePaths = ["etc", "home", "media", "mnt", "opt", "root", "srv", "var"]
+    /// Below it are the paths that the read-only root cannot have. It must never change.
+    private static let substitutes = "/var/host"
+    private static let links = "/run/martlet-paths"
     private static let fileSuffixes = """
         cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
         template tmpl toml ts txt xml yaml yml
@@ -33,7 +37,10 @@ extension ServiceConverter {
                     subpath: mount.node["image"]?["subpath"]?.scalar)
             }
         }
-        try set("Tmpfs", or: "--tmpfs", from: "tmpfs")
+        try convertTmpfsList()
+        for entry in try node.items("volumes_from") where try entry.text().hasSuffix(":ro") {
+            note("the ':ro' of 'volumes_from' applies, although Docker Compose ignores it", entry)
+        }
     }
 
     /// `source` is in the syntax of unit files.
@@ -57,6 +64,14 @@ extension ServiceConverter {
         hasSharedData = true
         if let definition = mount.definition { try prepare(name, definition) }
         ignore(["labels"], of: mount.node["volume"], "volumes have no labels")
+        if let user = node["user"]?.scalar, !["", "0", "root"].contains(user.fields(":")[0]),
+            !mount.isReadOnly, !externalVolumes.contains(name),
+            !context.inputs.volumes.contains(UnitVolume(.podman, name))
+        {
+            note(
+                "unless its image has '\(mount.target)', the new volume there belongs to its user, "
+                    + "and not to root as in Docker", mount.node)
+        }
         guard let subpath = try mount.node["volume"]?["subpath"]?.text() else {
             return try addVolume(name, mount)
         }
@@ -94,16 +109,6 @@ extension ServiceConverter {
                     + "Martlet's image has NFS and CIFS",
                 type)
         }
-    }
-
-    private func convert(tmpfs mount: Mount) throws {
-        let details = mount.node["tmpfs"]
-        let options = [
-            mount.isReadOnly ? "ro" : nil, try details?["size"].map { "size=\(try $0.bytes())" },
-            try details?["mode"].map { "mode=\(String(try $0.mode(), radix: 8))" },
-        ].compactMap { $0 }
-        let ending = options.isEmpty ? "" : ":" + options.joined(separator: ",")
-        set("Tmpfs", or: "--tmpfs", mount.target + ending, mount.node)
     }
 
     // MARK: Paths of the workstation
@@ -211,7 +216,8 @@ extension ServiceConverter {
         let propagation = try mount.node["bind"]?["propagation"]?.choice([
             "shared", "slave", "private", "rshared", "rslave", "rprivate",
         ])
-        try addVolume(UnitText.literal(path), mount, options: propagation.map { [$0] } ?? [])
+        let source = try prepare(hostPath: path, mount)
+        try addVolume(UnitText.literal(source), mount, options: propagation.map { [$0] } ?? [])
         if ["/var/run/docker.sock", "/run/docker.sock"].contains(path) {
             for key in ["Wants", "After"] { add("Unit", key, "docker.socket", mount.node) }
             warn(
@@ -222,26 +228,53 @@ extension ServiceConverter {
         ignore(
             ["recursive"], of: mount.node["bind"],
             "what is mounted below the path is always included")
-        let isSystem = ServiceConverter.systemPaths.contains { Path.contains($0, path) }
+        if !ServiceConverter.isVolatile(path) { keep(withHostPath: path, mount) }
+    }
+
+    /// Creates a missing folder, as Docker does and podman does not. Returns the path to mount.
+    private func prepare(hostPath path: String, _ mount: Mount) throws -> String {
         let isVolatile = ServiceConverter.isVolatile(path)
-        if try mount.node["bind"]?.flag("create_host_path") == true,
-            !ServiceConverter.looksLikeFile(path),
-            !mount.isReadOnly || !isSystem, !isVolatile || Path.contains("/tmp", path)
+        let isSystemsOwn =
+            mount.isReadOnly && ServiceConverter.systemPaths.contains { Path.contains($0, path) }
+        let creates =
+            try mount.node["bind"]?.flag("create_host_path") == true
+            && !ServiceConverter.looksLikeFile(path) && !isSystemsOwn
+            && (!isVolatile || Path.contains("/tmp", path))
+        if let top = Path.components(path).first, !isVolatile, !isSystemsOwn,
+            !ServiceConverter.writablePaths.contains(top)
         {
-            // Docker creates a missing folder, and podman does not.
+            return link(toReadOnlyRoot: path, creates: creates, mount.node)
+        }
+        if creates {
             run(
                 "ExecStartPre", ["/bin/sh", "-c", "test -e \"$0\" || mkdir -p \"$0\"", path],
                 mount.node)
         }
-        guard !isVolatile else { return }
-        if let top = Path.components(path).first, !isSystem || !mount.isReadOnly,
-            !ServiceConverter.writablePaths.contains(top)
-        {
-            warn(
-                "Martlet's image can neither create nor write '\(path)'; keep data below /srv, or in a "
-                    + "named volume", mount.node)
+        return path
+    }
+
+    /// Only the machine can tell whether it has the path or can create it, as one with the Debian
+    /// package can. It links to that or to the substitute. A substitute that exists has data, and wins.
+    private func link(toReadOnlyRoot path: String, creates: Bool, _ origin: Node) -> String {
+        let substitute = ServiceConverter.substitutes + path
+        let link = "\(ServiceConverter.links)/\(Hex.id(Hash64.of(Array(path.utf8))))"
+        let isUsable =
+            creates ? #"{ test -e "$0" || mkdir -p "$0" 2>/dev/null; }"# : #"test -e "$0""#
+        let steps = [
+            #"if test ! -e "$1" && \#(isUsable); then set -- "$0" "$2"; "#
+                + (creates ? #"else test -e "$1" || mkdir -p "$1"; fi"# : "fi"),
+            "mkdir -p \(ServiceConverter.links)", #"ln -sfT "$1" "$2""#,
+        ]
+        run(
+            "ExecStartPre",
+            ["/bin/sh", "-c", steps.joined(separator: " && "), path, substitute, link], origin)
+        let fact = "where the machine lacks '\(path)' and cannot create it, as on Martlet's image, "
+        if creates {
+            note(fact + "it is kept in '\(substitute)'", origin)
+        } else {
+            warn(fact + "put it at '\(substitute)'", origin)
         }
-        keep(withHostPath: path, mount)
+        return link
     }
 
     private func keep(withHostPath path: String, _ mount: Mount) {

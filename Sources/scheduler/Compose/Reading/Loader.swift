@@ -89,6 +89,7 @@ final class Loader {
         case .scalar(let written, let isPlain):
             guard let text = isPlain ? Scalars.text(ofPlain: written) : written else { break }
             node.content = .text(try interpolation.expand(text, at: place) { scope.variables[$0] })
+            if text != written, Double(text) != nil { node.spelling = written }
         case .list(let items):
             node.content = .list(
                 try items.map { try self.node($0, key: key, at: at($0.line), scope) })
@@ -126,8 +127,13 @@ final class Loader {
             content: .map(Node.Mapping()),
             place: Place(file: workstation.display(paths[0]), line: 1))
         for path in paths {
-            guard !parents.contains(path), parents.count < Limits.depth else {
+            guard !parents.contains(path) else {
                 throw place.error("'\(workstation.display(path))' includes itself")
+            }
+            guard parents.count < Limits.depth else {
+                throw place.error(
+                    "'include' is more than \(Limits.depth) levels deep; include "
+                        + "'\(workstation.display(path))' from an earlier file")
             }
             for var document in try longForms(of: path, scope, at: place) {
                 try resolveExtends(in: &document, of: path, scope)

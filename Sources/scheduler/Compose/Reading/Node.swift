@@ -41,6 +41,8 @@ struct Node: Sendable {
     var tag: Tag?
     /// What the text starts from, if it is a path that the file did not give as an absolute one.
     var pathOrigin: PathOrigin?
+    /// How the file has a number that reads as another text, such as `022` for 18.
+    var spelling: String?
 
     // MARK: Building
 
@@ -80,6 +82,9 @@ struct Node: Sendable {
     var scalar: String? { if case .text(let text) = content { text } else { nil } }
     var list: [Node]? { if case .list(let items) = content { items } else { nil } }
     var mapping: Mapping? { if case .map(let mapping) = content { mapping } else { nil } }
+
+    /// The items of a list, or the values of a map.
+    var children: [Node] { list ?? mapping?.entries.map(\.value) ?? [] }
 
     /// Nil also for a null.
     subscript(key: String) -> Node? { mapping?[key].flatMap { $0.isNull ? nil : $0 } }

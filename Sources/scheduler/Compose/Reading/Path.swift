@@ -15,6 +15,12 @@ enum Path {
     static func parent(_ path: String) -> String { resolve("..", in: path) }
     static func name(_ path: String) -> String { components(path).last ?? "" }
 
+    /// The folders that it is below, from the root on.
+    static func ancestors(_ path: String) -> [String] {
+        let parts = components(path)
+        return parts.indices.map { "/" + parts[..<$0].joined(separator: "/") }
+    }
+
     /// In lower case; empty if there is none.
     static func suffix(_ path: String) -> String {
         let parts = name(path).fields(".")
