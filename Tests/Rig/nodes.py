@@ -50,6 +50,18 @@ def write(name, path, text):
     node(name, "sh", "-c", 'mkdir -p "$(dirname "$1")" && cat >"$1" && chmod 644 "$1"', "sh", path, stdin=text)
 
 
+def copy_folder(folder, name, target):
+    with subprocess.Popen(["tar", "-C", folder, "-c", "."], stdout=subprocess.PIPE) as tar:
+        unpack = rig_command("exec", name, "sh", "-c", f"mkdir {target} && tar -C {target} -x")
+        subprocess.run(unpack, stdin=tar.stdout, check=True)
+
+
+def cached(function):
+    """The folder that a function of compose/parts/shell/cache.sh prints."""
+    script = "".join(f"source compose/parts/shell/{name}.sh; " for name in ("talk", "install", "cache"))
+    return subprocess.check_output(["bash", "-ec", script + function], cwd=ROOT, text=True).strip()
+
+
 def unit(name):
     return f"martlet-store@{name}.service"
 

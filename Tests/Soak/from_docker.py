@@ -8,7 +8,7 @@ import re
 import subprocess
 
 from image_nodes import main
-from nodes import ROOT, node, rig_command, write
+from nodes import ROOT, cached, copy_folder, node, write
 from releases import FOLDER, cluster, query
 
 # The image has a `docker` of its own, which calls podman.
@@ -42,21 +42,13 @@ def sql(tool, statement):
     return host(f'{tool} exec -T db psql -Atc "{statement}" </dev/null')
 
 
-def copy(folder, target):
-    with subprocess.Popen(["tar", "-C", folder, "-c", "."], stdout=subprocess.PIPE) as tar:
-        unpack = rig_command("exec", "n1", "sh", "-c", f"mkdir {target} && tar -C {target} -x")
-        subprocess.run(unpack, stdin=tar.stdout, check=True)
-
-
 def setup():
-    script = "source compose/parts/shell/talk.sh; source compose/parts/shell/install.sh; "
-    script += "source compose/parts/shell/cache.sh; docker_engine"
-    engine = subprocess.check_output(["bash", "-ec", script], cwd=ROOT, text=True).strip()
+    engine = cached("docker_engine")
     subprocess.run([ROOT / "Tests" / "Application" / "prepare", FOLDER / "shop"], check=True)
     (FOLDER / "shop" / "compose.yaml").write_text(PROJECT)
     cluster(1, 1)
     for folder, target in ((engine, "docker"), (FOLDER / "shop", "shop"), (FOLDER / "cluster", "operator")):
-        copy(folder, f"/var/{target}")
+        copy_folder(folder, "n1", f"/var/{target}")
     write("n1", "/var/docker/daemon.json", json.dumps(ENGINE))
     host("martlet machine cordon n1")
     unit = "systemd-run -u engine -p Type=notify -p Delegate=yes -p PrivateNetwork=yes -E PATH"

@@ -62,3 +62,15 @@ unpacked() {
 docker_compose() { unpacked docker-compose docker-compose; }
 
 docker_engine() { unpacked docker-engine docker.io docker-cli docker-compose containerd runc; }
+
+# Prints the folder that compose/os/docker-root fills.
+docker_root() { cached "docker-$(hash_files compose/os/{docker-root,sources.sh})" "$root/compose/os/docker-root"; }
+
+# Debian 13's Compose does not know the newer keys, such as 'post_start'.
+newest_docker_compose() {
+    cached "compose-$(hash_files compose/os/{download-newest,sources.sh})" "$root/compose/os/download-newest" docker-compose
+}
+
+iptables_files() {
+    unpacked iptables iptables libc6 libip{4,6}tc2 libxtables12 libmnl0 libnftnl11 libnetfilter-conntrack3 libnfnetlink0 netbase
+}

@@ -1,0 +1,4 @@
+FROM scratch
+COPY root/ /
+ARG RELEASE
+ENV PATH=/bin RELEASE=$RELEASE

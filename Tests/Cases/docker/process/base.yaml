@@ -1,0 +1,4 @@
+services:
+  base:
+    image: ${REGISTRY}/behavior:shaped
+    environment: {INHERITED: from base}
