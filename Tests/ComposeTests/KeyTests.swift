@@ -36,7 +36,7 @@ import UnitFiles
         ("networks: {default: {aliases: [a..b, web.svc.martlet]}}", "!Name="),
         (
             "environment: {B: 1.10, A: no, C: }",
-            "Environment=A=no\nEnvironment=B=1.1 | !Environment=C"
+            "Environment=A=no\nEnvironment=B=1.1 | !Environment=C="
         ),
         ("user: ':'", "!User="),
         ("entrypoint: ''", #"Entrypoint=[""]"#),

@@ -59,9 +59,7 @@ package struct ComposeProject {
         builds = try active.compactMap { try ComposeBuild($0, in: self, loader.messages) }
         images = try active.map { try ComposeImage($0, in: self) }
         secrets = try usedSecrets()
-        if let options = root["x-martlet"] {
-            loader.messages.warn("'x-martlet' has an effect only in a service", at: options.place)
-        }
+        LikelyMistakes.report(in: active, root, loader.messages)
         warnings = loader.messages.warnings
     }
 
@@ -103,6 +101,13 @@ package struct ComposeProject {
 
     package func imageName(of build: ComposeBuild) -> String {
         build.image ?? "localhost/\(name)-\(build.service.lowercased())"
+    }
+
+    /// The services that Docker would leave stopped after a failure, because they do not say otherwise.
+    package var servicesWithoutRestart: [String] {
+        active.filter {
+            !$0.isJob && $0.node["restart"] == nil && $0.node["deploy"]?["restart_policy"] == nil
+        }.map(\.name)
     }
 
     /// Reads a secret's value. Nil for an external one.
