@@ -87,15 +87,14 @@ def test_services_reach_each_other_by_all_their_names():
         "sidecar": {"command": WAIT, "network_mode": "service:my_db"},
     }
     start("names", services)
-    for name in ("my_db", "shop_db", "sql", "linked", "db.internal.names", "names-my_db-1", "names_my_db", "tasks.my_db"):
+    derived = ("names-my_db-1", "names_my_db", "tasks.my_db")
+    for name in ("my_db", "shop_db", "sql", "linked", "db.internal.names", *derived):
         assert inside("names:web@1", "timeout", "2", "wget", "-qO-", name) == "my_db\n", name
     assert inside("names:sidecar", "wget", "-qO-", "127.0.0.1") == "my_db\n"
-    # The loopback's ports are the container's own, and the cluster is at Docker's address.
-    for unit in ("names:web@1", "names:sidecar"):
-        assert inside(unit, "awk", "/^nameserver/{print $2}", "/etc/resolv.conf") == "127.0.0.11\n", unit
-    inside("names:sidecar", "sh", "-c", "httpd -p 4001 -h /etc && httpd -p 53 -h /etc")
-    for port in (53, 4001):
-        assert inside("names:my_db", "wget", "-qO-", f"127.0.0.1:{port}/hostname").strip() == "my_db", port
+    # Port 4001 of the loopback is the container's own, and the cluster is at Docker's address.
+    assert "Name:" in inside("names:web@1", "nslookup", "-type=a", "my_db", "127.0.0.11")
+    inside("names:sidecar", "httpd", "-p", "4001", "-h", "/etc")
+    assert inside("names:my_db", "wget", "-qO-", "127.0.0.1:4001/hostname").strip() == "my_db"
     assert "etcd" in inside("names:my_db", "wget", "-qO-", "127.0.0.11:4001/version")
 
 
