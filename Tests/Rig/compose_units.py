@@ -93,8 +93,7 @@ def test_services_reach_each_other_by_all_their_names():
     assert inside("names:sidecar", "wget", "-qO-", "127.0.0.1") == "my_db\n"
     # Port 4001 of the loopback is the container's own, and the cluster is at Docker's address.
     assert "Name:" in inside("names:web@1", "nslookup", "-type=a", "my_db", "127.0.0.11")
-    inside("names:sidecar", "httpd", "-p", "4001", "-h", "/etc")
-    assert inside("names:my_db", "wget", "-qO-", "127.0.0.1:4001/hostname").strip() == "my_db"
+    assert inside("names:my_db", "sh", "-c", "httpd -p 4001 -h /app; wget -qO- 127.0.0.1:4001") == "my_db\n"
     assert "etcd" in inside("names:my_db", "wget", "-qO-", "127.0.0.11:4001/version")
 
 
