@@ -28,7 +28,9 @@ final class ApplicationTrial {
     init(_ world: World, _ options: ClusterSimulation.Options) {
         (self.world, bug) = (world, options.applicationBug)
         generator = SeededGenerator(seed: options.seed, name: "cluster.application")
-        project = DrawnProject(machines: world.nodes.count, &generator)
+        var sharing = SeededGenerator(seed: options.seed, name: "cluster.sharing")
+        project = DrawnProject(
+            machines: world.nodes.count, sharesData: sharing.once(in: 5), &generator)
         view.volumes = []
         hosts = world.nodes.map { ApplicationHost($0, self) }
     }

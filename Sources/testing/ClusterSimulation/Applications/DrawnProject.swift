@@ -38,6 +38,8 @@ struct DrawnProject {
     var webReplicas: Int
     /// The web tier passes its check only while the database works.
     let webNeedsDatabase: Bool
+    /// The web tier mounts the database's volume too, and starts first.
+    let webSharesData: Bool
     let promotesItself: Bool
     private let standby: String
     private let isClockExclusive: Bool
@@ -46,10 +48,11 @@ struct DrawnProject {
     private(set) var builds: [Build] = []
     private(set) var current: [Role: Build] = [:]
 
-    init(machines: Int, _ generator: inout SeededGenerator) {
+    init(machines: Int, sharesData: Bool, _ generator: inout SeededGenerator) {
         roles = Role.allCases.filter { $0 == .web || !generator.once(in: 5) }
         webReplicas = generator.draw(1...3)
         webNeedsDatabase = roles.contains(.db) && generator.coin()
+        webSharesData = roles.contains(.db) && sharesData
         let hasStandby = machines > 1 && !generator.once(in: 4)
         promotesItself = hasStandby && generator.coin()
         standby = promotesItself ? "2m promote=1h" : hasStandby ? "2m" : "no"
@@ -94,10 +97,11 @@ struct DrawnProject {
         case .migrate: return [dependencies([.db])]
         case .seed: return ["restart: 'no'", dependencies([.db])]
         case .web:
+            let update = webSharesData ? ", update_config: {order: start-first}" : ""
             return [
-                "expose: [8080]", check, "deploy: {replicas: \(webReplicas)}",
+                "expose: [8080]", check, "deploy: {replicas: \(webReplicas)\(update)}",
                 "x-martlet: {domains: [\(Self.domain)]}", dependencies([.db, .migrate]),
-            ]
+            ] + (webSharesData ? ["volumes: ['data:/data:ro']"] : [])
         }
     }
 

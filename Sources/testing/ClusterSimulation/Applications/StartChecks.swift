@@ -33,6 +33,9 @@ final class StartChecks {
     func willRun(_ build: Build, as unit: String, on host: ApplicationHost) {
         if trial.project.isSingleton(build.role) { checkAlone(build.role, as: unit, on: host) }
         if build.role.ends { checkFirstRun(of: build, as: unit, on: host) }
+        if build.role == .web, trial.project.webSharesData, host.node.disk.current == nil {
+            world.fail("'\(unit)' starts on \(host.node.name) without the volume that it shares")
+        }
         // A restore loses the images that were pushed after its backup.
         if trial.view.pushedImages.images[build.key] == nil, world.store.cluster == 0,
             isAssigned(unit, to: host), host.isInTouch

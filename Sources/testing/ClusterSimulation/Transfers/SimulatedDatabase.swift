@@ -128,7 +128,7 @@ final class SimulatedDatabase {
     private func checkHandover(_ operation: VolumeOperation) {
         world.count(\.handovers)
         let current = world.store.volumeRecords.filter { !$0.abandoned }.map(\.machine)
-        if current != [operation.target] { world.fail("the current copies are on \(current)") }
+        if Set(current) != [operation.target] { world.fail("the current copies are on \(current)") }
         guard operation.kind == .promote else { return }
         let target = world.node(operation.target)
         if operation.needsLostSource { checkIsNewest(target.disk.current, chosenBy: "a promotion") }
