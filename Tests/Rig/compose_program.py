@@ -124,6 +124,7 @@ class Program:
     @contextlib.contextmanager
     def keeping_data(self, title, may_fail=True):
         """After the block, the program must work without a further command, and have all that it has acknowledged."""
+        assert acknowledged(), "the installation has failed"
         began = time.monotonic()
         yield
         await_health()

@@ -3,7 +3,7 @@
 import json
 import re
 
-from compose_program import PROJECT, Program, compose, crash, fail_to_deploy, get, publish, replace, services
+from compose_program import PROJECT, Program, ask, compose, crash, fail_to_deploy, get, publish, replace, services
 from image_nodes import main, needs
 
 API = "http://prometheus:9090/api/v1"
@@ -94,12 +94,13 @@ def test_a_crash_while_the_tag_is_broken():
 
 
 @needs(test_it_is_installed)
-def test_its_data_is_copied_while_it_is_stopped():
+def test_a_copy_of_its_data_and_a_stop():
+    compose("cp", "prometheus:/prometheus", "backup")
+    assert b"node_time_seconds" in b"".join(path.read_bytes() for path in PROJECT.glob("backup/wal/0*"))
     with SERVER.keeping_data("stop and start"):
         compose("stop", "prometheus")
-        compose("cp", "prometheus:/prometheus", "backup")
+        assert ask(f"{API}/status/flags", "--max-time", "3") is None
         compose("start", "prometheus")
-    assert b"node_time_seconds" in b"".join(path.read_bytes() for path in PROJECT.glob("backup/wal/0*"))
 
 
 main(__doc__, globals(), boot)
