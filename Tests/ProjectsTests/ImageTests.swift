@@ -170,6 +170,25 @@ import Wire
         #expect(images.guess(for: "db", "db:2").config.volumes == ["/data"])
     }
 
+    @Test(
+        arguments: [(1, "ok 0", nil), (2, "ok 0", "update"), (1, "ok 1", "update")]
+            as [(UInt8, String, String?)])
+    mutating func aJobOfAnEarlierReleaseRunsAgainOnlyForOtherWork(
+        number: UInt8, command: String, action: String?
+    ) throws {
+        let job = "[X-Martlet]\nJob=yes"
+        let old = TestCluster.service("seed", "ok 0", "Image=db:1\n\(job)")
+        try cluster.deploy([old])
+        let image = try #require(
+            UnitImage(UnitSpec(old.text, of: old.unit), text: old.text, of: old.unit))
+        cluster.put(SystemKeys.key(image.pinKey), Array(Self.digest(1).utf8))
+        let more = "Label=com.docker.compose.service=seed\nSysctl=a=1\n\(job)"
+        let new = service("seed", Self.image(number), command, more: more)
+        #expect(try cluster.up([new]).entries.map(\.action) == [action])
+        cluster.settle()
+        #expect(try cluster.up([new]) { $0.named = ["seed"] }.entries[0].wanted?.text == new.text)
+    }
+
     @Test mutating func membersAreAskedFirst() throws {
         for name in ["a", "b", "c", "m2", "m3", "m4"] {
             cluster.put(

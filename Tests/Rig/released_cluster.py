@@ -4,6 +4,7 @@ Tests/Compatibility/record_cluster.py made the fixture, with the project of rele
 worker n2 lost their power in the middle of a rotation of the CA. The tests run in order, and begin with n1 alone.
 """
 
+import functools
 import json
 import shutil
 
@@ -159,7 +160,12 @@ def test_the_entry_with_kernel_arguments_is_read():
 
 
 @slow
-def test_the_same_file_changes_nothing():
+def test_the_same_file_adds_dockers_defaults_once():
+    changes = json.loads(project.compose_up(functools.partial(martlet, "--json")).stdout)["changes"]
+    assert {row["service"] for row in changes} == set(project.SERVICES), changes
+    for row in changes:
+        assert "Sysctl" in row["changes"] and row["image"].split("@")[1] == row["previous_image"].split("@")[1], row
+        await_service(row["service"], "current")
     assert "nothing to change" in project.compose_up(martlet).stdout
 
 

@@ -26,7 +26,7 @@ package enum Command {
         on loop: Loop = Loop()
     ) -> Int32 {
         do throws(CommandError) {
-            guard let verb = try parse(arguments, terminal) else {
+            guard let verb = try parse(arguments, terminal, environment: environment) else {
                 terminal.flush()
                 return 0
             }
@@ -50,13 +50,14 @@ package enum Command {
     /// The command to run. Nil if the request was for help, the version, completions or man pages,
     /// which this function has then written.
     static func parse(
-        _ typed: [String], _ terminal: Terminal
+        _ typed: [String], _ terminal: Terminal, environment: [String: String] = [:]
     ) throws(CommandError) -> (any Verb)? {
         var arguments = FamiliarCommands.replacingSynonym(in: typed)
         if let first = CommandLookup.wordPositions(in: arguments).first,
             arguments[first] == "compose"
         {
-            arguments = ComposeArguments.movingOptionsAfterVerb(in: arguments, at: first)
+            arguments = ComposeArguments.movingOptionsAfterVerb(
+                in: arguments, at: first, hasPassword: environment["MARTLET_PASSWORD_FILE"] != nil)
         }
         if let (verb, rest) = CommandLookup.verb(arguments),
             let parsed = try? verb.parseAsRoot(rest) as? any Verb

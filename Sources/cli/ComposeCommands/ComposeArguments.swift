@@ -20,7 +20,10 @@ package enum ComposeArguments {
     ]
 
     /// `start` is the index of the word "compose".
-    package static func movingOptionsAfterVerb(in arguments: [String], at start: Int) -> [String] {
+    /// `hasPassword` says that the environment names a password file.
+    package static func movingOptionsAfterVerb(
+        in arguments: [String], at start: Int, hasPassword: Bool = false
+    ) -> [String] {
         var (kept, moved) = (Array(arguments[...start]), [String]())
         var rest = arguments[(start + 1)...]
         while let word = rest.first, word.hasPrefix("-"), word != "--" {
@@ -31,7 +34,8 @@ package enum ComposeArguments {
         guard let verb = rest.popFirst() else { return kept }
         switch verb {
         case "logs": moved += rest.filter { $0 != "-t" && !cosmetic.contains($0) }
-        case "exec", "run": moved += command(rest, of: verb, after: kept)
+        case "exec", "run":
+            moved += command(rest, of: verb, hasPassword: hasPassword || namesPassword(kept))
         default:
             while let word = rest.first, word != "--" { moved += timeout(take(&rest), of: verb) }
             moved += rest
@@ -74,7 +78,7 @@ package enum ComposeArguments {
     // MARK: exec and run
 
     /// The words after the service are a command for the container.
-    private static func command(_ words: ArraySlice<String>, of verb: String, after kept: [String])
+    private static func command(_ words: ArraySlice<String>, of verb: String, hasPassword: Bool)
         -> [String]
     {
         var (rest, options) = (words, [[String]]())
@@ -82,7 +86,7 @@ package enum ComposeArguments {
             rest = separated(word, of: verb) + rest.dropFirst()
             options.append(take(&rest, also: commandOptions))
         }
-        let hasPassword = (kept + options.joined()).contains { $0.hasPrefix("--password-file") }
+        let hasPassword = hasPassword || namesPassword(Array(options.joined()))
         let own = options.flatMap { option -> [String] in
             guard let user = value(of: "--user", in: option),
                 verb == "run" || !hasPassword && !isLogin(user)
@@ -92,6 +96,10 @@ package enum ComposeArguments {
         if rest.first == "--" { rest.removeFirst() }
         guard let service = rest.popFirst() else { return own }
         return own + [service] + (rest.first == "--" ? [] : ["--"]) + rest
+    }
+
+    private static func namesPassword(_ words: [String]) -> Bool {
+        words.contains { $0.hasPrefix("--password-file") }
     }
 
     /// Gives each letter of `-itu` a word, and each joined value, which may be empty.

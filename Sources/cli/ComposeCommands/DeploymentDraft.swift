@@ -133,7 +133,7 @@ struct DeploymentDraft {
 
     /// Reads the cluster, and plans. Warnings about ports are printed unless `isQuiet`.
     mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
-        let view = try client.read()
+        let view = try client.read(with: [.imagePins])
         var request = DeploymentRequest(project.name, [])
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
         let inputs = self.inputs(request.secrets, view)

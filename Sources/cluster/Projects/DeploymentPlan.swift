@@ -1,5 +1,6 @@
 package import Base
 package import ClusterModel
+internal import ImageCatalog
 package import Plans
 package import Records
 package import UnitFiles
@@ -163,7 +164,8 @@ package struct DeploymentPlan {
             run.ended != 0 || run.isService, isNamed || !run.failed.isEmpty
         {
             // It starts anyway, so it takes what was held back from it.
-            if run.isService || !spec.latentVolumes.isEmpty {
+            let comparison = TextComparison(wanted.text, request.text, of: request.unit)
+            if run.isService || !spec.latentVolumes.isEmpty || comparison.isFromEarlierRelease {
                 (wanted.text, wanted.count) = (request.text, 0)
             }
             wanted.restarts += 1
@@ -175,7 +177,8 @@ package struct DeploymentPlan {
     }
 
     /// Another number of instances alone restarts none. Nor does an `[X-Lifecycle]` or `[X-Mounts]`
-    /// that changes nothing, or that would run again what has ended.
+    /// that changes nothing, or that would run again what has ended. The same goes for the settings
+    /// that a later release adds.
     private func mayKeep(
         _ stored: ProjectUnitState, for request: DeploymentRequest.Service, _ spec: UnitSpec
     ) -> Bool {
@@ -185,7 +188,12 @@ package struct DeploymentPlan {
             view.jobState(of: request.unit.description) != nil && spec.lifecycle.ending != .never
         let mounts = [stored.text, request.text].map { RelativeMount.attached(in: UnitFile($0)) }
         let hasRun = spec.schedule == nil && view.jobState(of: request.unit.description) != nil
-        return TextComparison(stored.text, request.text, of: request.unit).runsAlike
+        let comparison = TextComparison(stored.text, request.text, of: request.unit)
+        if hasRun, comparison.isFromEarlierRelease {
+            let image = UnitImage(kept, text: stored.text, of: request.unit)
+            return comparison.doesSameWork(pin: image.flatMap(view.pin))
+        }
+        return comparison.runsAlike
             && (mounts[0] == mounts[1] || hasRun)
             && (kept.lifecycle == spec.lifecycle || hasEnded)
     }

@@ -1,4 +1,5 @@
 internal import Base
+internal import ImageCatalog
 internal import UnitFiles
 
 /// Compares a service's stored unit file with the wanted one, apart from its lifecycle and its
@@ -20,6 +21,36 @@ struct TextComparison {
             file.settings.filter { !isIgnored($0) }.map { [$0.section, $0.key, $0.value] }
         }
         return settings[0] == settings[1] && updatesAlike
+    }
+
+    /// Whether the stored file is of a release that looked at no image and gave a container none of
+    /// Docker's defaults.
+    var isFromEarlierRelease: Bool {
+        let isLabelled = files.map { file in
+            file.settings.contains { $0.key == "Label" && $0.value.contains("com.docker.compose.") }
+        }
+        return !isLabelled[0] && isLabelled[1]
+    }
+
+    /// Whether both do the same work: one command in one image, with the same inputs. `pin` is the
+    /// digest that the stored file has got for its tag.
+    func doesSameWork(pin: String?) -> Bool {
+        let images = files.map { ImageName($0.value("Container", "Image") ?? "") }
+        let digest = images[0].digest ?? pin
+        let isSameImage =
+            digest == nil ? images[0].tag == images[1].tag : digest == images[1].digest
+        let inputs = files.map {
+            $0.settings.filter(isInput).map { [$0.section, $0.key, $0.value] }
+        }
+        return images[0].repository == images[1].repository && isSameImage && inputs[0] == inputs[1]
+    }
+
+    /// A volume without a name may come from the image.
+    private func isInput(_ setting: UnitFile.Setting) -> Bool {
+        let keys = ["Entrypoint", "Exec", "Environment", "User", "WorkingDir", "Mount", "Volume"]
+        let isAnonymous = setting.value.hasPrefix("\(name.namespace ?? "")..")
+        return setting.section == "Container" && keys.contains(setting.key) && !isAnonymous
+            || setting.section.hasPrefix("X-File") || setting.key == "Secret"
     }
 
     /// "All at once" is written as the number of instances.
