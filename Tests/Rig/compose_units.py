@@ -239,10 +239,17 @@ def test_scaling_restarts_nothing_and_a_failure_shows_the_containers_lines():
     excerpt = {line.strip() for line in errors.splitlines() if line.startswith("  ")}
     assert "no payments" in excerpt and "the additional replica 2" in errors and ".service" not in errors, errors
     assert not any(word in line for line in excerpt for word in ("systemd", "conmon", "container create")), errors
-    keys = {"healthcheck": {"test": "echo no database; false"}, "x-martlet": {"Update": "deadline=6s"}}
-    assert "does not pass: exit code 1: no database" in deploy(folder, code=1, command=SERVE, **keys).stderr
     assert compose(folder, "exec", "web", "ls", "/first").stdout == "/first\n"
     compose(folder, "down", "--volumes", "--yes")
+
+
+@slow
+def test_a_failure_shows_what_the_health_check_has_printed():
+    folder = create("checked", {"web": {"command": WAIT, "healthcheck": {"test": "true"}}})
+    deploy(folder)
+    errors = deploy(folder, code=1, healthcheck={"test": "echo no database; false", "interval": "1s"}).stderr
+    assert "does not pass: exit code 1: no database" in errors, errors
+    compose(folder, "down")
 
 
 @contextlib.contextmanager
