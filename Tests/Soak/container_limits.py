@@ -1,15 +1,19 @@
-"""Limits and user namespaces of containers, in QEMU: the rig's host may have no cgroup controllers.
+"""Limits, user namespaces and iptables of containers, in QEMU: the rig's host may have no cgroup controllers.
 
 usage: container_limits.py IMAGE.raw
 """
 
 import gzip
+import io
 import pathlib
 import subprocess
 import sys
+import tarfile
 
+import behavior_images
+from behavior_cases import CASES, compare, printed, recorded
 from container_images import layer
-from nodes import ROOT, until
+from nodes import ROOT, cached, until
 
 LIMITS = "[Service]\nMemoryMax=96M\nCPUQuota=60%\nOOMPolicy=continue\n"
 UNITS = {
@@ -18,6 +22,19 @@ UNITS = {
     "ExecStop=/usr/bin/docker kill legacy\n",
 }
 GREEDY = ["dd", "if=/dev/zero", "of=/dev/null", "bs=150M", "count=1"]
+RULES = b"""\
+*nat
+-A POSTROUTING -s 10.8.0.0/24 -m comment --comment vpn -j MASQUERADE
+-A PREROUTING -p tcp --dport 80 -m addrtype --dst-type LOCAL -j DNAT --to-destination 10.8.0.2
+COMMIT
+*filter
+-A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT
+-A INPUT -p tcp -m multiport --dports 25,587 -j REJECT
+COMMIT
+*mangle
+-A PREROUTING -p udp -m mark --mark 1 -j CONNMARK --restore-mark
+COMMIT
+"""
 
 
 def vm(*words, stdin=b"", check=True):
@@ -51,6 +68,41 @@ def check(unit, text):
     print(f"ok the limits of '{unit}' bind, and nothing is left", flush=True)
 
 
+def check_compose():
+    """A Compose service sees its limits in its own cgroup, as under Docker."""
+    load = ["podman", "import", "--change=ENV PATH=/bin", "-", "localhost/behavior"]
+    run(*load, stdin=gzip.compress(behavior_images.root(), 1))
+    convert = ["martlet", "compose", "convert", "-p", "limits", "-f", "-", "--output", "/run/limits"]
+    run(*convert, stdin=(CASES / "limits" / "compose.yaml").read_bytes())
+    run("sh", "-c", "martlet unit start --namespace=limits --timeout 5m /run/limits/*")
+    expected = recorded("limits", "expected.txt")
+
+    def answers():
+        return printed(run("journalctl", "--output=cat", "--grep=^case ", check=False).stdout.decode())
+
+    until("the probes have answered", lambda: answers().keys() == expected.keys(), patience=300)
+    compare(answers(), expected)
+    print("ok Compose services see their limits", flush=True)
+
+
+def check_iptables():
+    """The image has the kernel's modules for the rules of a VPN or of fail2ban."""
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w:gz", compresslevel=1) as tar:
+        tar.add(cached("iptables_files"), ".", filter=lambda entry: None if "usr/share" in entry.name else entry)
+        for name in ("lib", "lib64"):
+            link = tarfile.TarInfo(name)
+            link.type, link.linkname = tarfile.SYMTYPE, f"usr/{name}"
+            tar.addfile(link)
+    run("podman", "import", "-", "localhost/iptables", stdin=archive.getvalue())
+    # The kernel loads every other module on demand.
+    run("modprobe", "ip_tables")
+    start = ["podman", "run", "--rm", "--interactive", "--network=none", "--cap-add=NET_ADMIN,NET_RAW", "iptables"]
+    for variant in ("nft", "legacy"):
+        run(*start, f"/usr/sbin/xtables-{variant}-multi", "iptables-restore", stdin=RULES)
+    print("ok a container can use iptables", flush=True)
+
+
 def main(image):
     config = pathlib.Path(image).with_suffix(".limits.yaml")
     config.write_text("#cloud-config\nhostname: n1\n")
@@ -62,6 +114,9 @@ def main(image):
     ask = "for try in 1 2 3 4 5 6 7 8 9; do wget -qO- http://127.0.0.1:4001/version && break; sleep 1; done"
     assert b"etcdserver" in run("podman", "run", "--uidmap=0:100000:65536", "probe", "sh", "-c", ask).stdout
     print("ok a container with a user namespace reaches the keys", flush=True)
+    assert run("cat", "/proc/sys/vm/max_map_count").stdout == b"1048576\n"
+    check_compose()
+    check_iptables()
 
 
 try:
