@@ -52,6 +52,16 @@ import UnitFiles
             .expect("Volume=shop..web.data-%i:/data")
     }
 
+    @Test func scalingDownAddsNoVolume() throws {
+        let image = ServiceImage(
+            "web", reference: Self.reference, config: .init(volumes: ["/data/"]))
+        var inputs = ComposeConversion.Inputs(images: ["web": image])
+        inputs.unkeptVolumes = ["web": ["/data/"]]
+        let converted = try Converted(web: "scale: 1", inputs: inputs)
+        try converted.expect("!Volume=")
+        #expect(converted.messages.contains("emptied at each restart"))
+    }
+
     @Test func aNameImpliesNoVolume() throws {
         try Converted("services: {web: {image: 'postgres:17'}}").expect("!Volume=")
     }

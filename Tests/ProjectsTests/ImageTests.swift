@@ -189,6 +189,13 @@ import Wire
         #expect(try cluster.up([new]) { $0.named = ["seed"] }.entries[0].wanted?.text == new.text)
     }
 
+    @Test mutating func replicasTellWhichVolumesTheyDoNotKeep() throws {
+        let config = #"Config={"Volumes":{"/data/":{},"/files":{},"/run/web":{}}}"#
+        let more = "Volume=shop_files:/files\nTmpfs=/run\n[X-Image]\nName=a\n\(config)"
+        try cluster.deploy([TestCluster.service("web", count: 2, more)])
+        #expect(images.unkeptVolumes == ["web": ["/data/"]])
+    }
+
     @Test mutating func membersAreAskedFirst() throws {
         for name in ["a", "b", "c", "m2", "m3", "m4"] {
             cluster.put(

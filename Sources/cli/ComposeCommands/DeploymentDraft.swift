@@ -125,6 +125,7 @@ struct DeploymentDraft {
             volumes: view.volumes(ofProject: project.name),
             latentVolumes: Set(view.latentVolumes(ofProject: project.name)))
         inputs.mountsImages = mountsImages ?? view.mountsImages(inProject: project.name)
+        inputs.unkeptVolumes = deployed.unkeptVolumes
         inputs.fileImages = fileImages ?? [:]
         inputs.unitsWithData = view.unitsWithData(inProject: project.name)
         mountsImages = inputs.mountsImages

@@ -116,6 +116,23 @@ package struct ProjectImages {
             nil, reference: name, config: ImageConfig(volumes: paths.map(String.init)))
     }
 
+    /// By service, the `VOLUME`s of its image that its running replicas do not keep.
+    package var unkeptVolumes: [String: [String]] {
+        var paths: [String: [String]] = [:]
+        for (service, unit, text) in units where unit.isTemplate {
+            let (file, spec) = (UnitFile(text), UnitSpec(text, of: unit))
+            guard let image = ServiceImage(file), !spec.isJob, !spec.isEphemeral else { continue }
+            let mounts = file.settings.filter { ["Volume", "Mount", "Tmpfs"].contains($0.key) }
+            let targets = mounts.flatMap { $0.value.split { ":=,\"".contains($0) } }.map {
+                $0.split(separator: "/")
+            }
+            paths[service] = image.config.volumes.filter { path in
+                !targets.contains { !$0.isEmpty && path.split(separator: "/").starts(with: $0) }
+            }
+        }
+        return paths
+    }
+
     /// The name as it was written, with a digest in place of any other.
     package static func pinned(_ name: String, to digest: String) -> String {
         "\(name.prefix { $0 != "@" })@\(digest)"

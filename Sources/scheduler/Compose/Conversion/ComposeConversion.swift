@@ -15,6 +15,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var latentVolumes: Set<UnitVolume>
         /// The project's running units that have volumes. Their services keep these names.
         package var unitsWithData: Set<UnitName> = []
+        /// By service, the `VOLUME`s of its image that its running replicas do not keep.
+        package var unkeptVolumes: [String: [String]] = [:]
         /// A large path that is only read may become a `FileImage`.
         package var mountsImages = true
         /// The reference of each `LocalImage` that was pushed, by its path.

@@ -37,7 +37,9 @@ struct ImageVolumes {
             !service.options.isOn("Ephemeral")
         else { return false }
         let isValid = (try? Mount.checked(path, service.node)) != nil
-        if isValid, service.replicas <= 1 || service.isGlobal { return true }
+        // A volume would restart the replica that stays when the service is scaled down.
+        let wasUnkept = inputs.unkeptVolumes[service.name]?.contains { Path.resolve($0) == path }
+        if isValid, service.replicas <= 1 && wasUnkept != true || service.isGlobal { return true }
         messages.warn(
             "service '\(service.name)': the volume '\(path)' of its image is emptied at each restart, "
                 + (isValid

@@ -6,6 +6,13 @@ extension ServiceConverter {
     private static let annotation = "martlet.loopback"
 
     func convertLoopback() throws {
+        if hasOwnNetwork,
+            let port = try declaredPorts().first(where: { $0.container.numbers.contains(53) })
+        {
+            warn(
+                "unlike in Docker, 127.0.0.1:53 is the cluster's DNS; it reaches its own server at 127.0.0.2",
+                port.node)
+        }
         if let chosen = node["annotations"]?[ServiceConverter.annotation] {
             _ = try chosen.choice(["own", "cluster"])
         } else if hasOwnNetwork {
@@ -14,12 +21,16 @@ extension ServiceConverter {
         }
     }
 
+    private func declaredPorts() throws -> [PortMapping] {
+        try node.items("ports").map { try PortMapping(port: $0) }
+            + node.items("expose").map { try PortMapping(exposed: $0) }
+    }
+
     /// Earlier releases had the cluster at that address in every service.
     private func reportUsesOfClusterPort() throws {
-        let declared =
-            try node.items("ports").map { try PortMapping(port: $0) }
-            + node.items("expose").map { try PortMapping(exposed: $0) }
-        guard !declared.contains(where: { $0.container.numbers.contains(4001) }) else { return }
+        guard try !declaredPorts().contains(where: { $0.container.numbers.contains(4001) }) else {
+            return
+        }
         let values =
             try node.entries("environment").map(\.value)
             + ["entrypoint", "command"].flatMap { try node.items($0) }
