@@ -455,7 +455,8 @@ let package = Package(
             "cli/ClusterQueries",
             [
                 "VolumeControl", "VolumeFiles", "Volumes",
-                "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers", "Daemon",
+                "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
+                "Daemon",
                 "Tickets",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",

@@ -176,4 +176,5 @@ def await_shop():
 
 # The sample application, for the steps above and for those of application_faults.py.
 SHOP = Site(SOURCE, "images/web/server.py", "Hello from the shop", has_runs=True)
-DEPLOYED = Deployment("shop:", "shop_pgdata", "localhost/shop-web", [], lambda path: json.loads(get(path)), await_shop)
+WEB_IMAGE = "localhost/shop-web:latest"
+DEPLOYED = Deployment("shop:", "shop_pgdata", WEB_IMAGE, [], lambda path: json.loads(get(path)), await_shop)

@@ -106,7 +106,7 @@ def test_a_volume_of_a_built_image_is_kept():
     unit = martlet("unit", "cat", "notes:notes@").stdout
     martlet("compose", "-f", file, "down", "--volumes", "--yes")
     notes = [line for line in said.splitlines() if "its image has a VOLUME" in line]
-    assert len(notes) == 1 and "'/other'" in notes[0] and "Volume=notes..notes.other-1:/other" in unit, (said, unit)
+    assert len(notes) == 1 and "'/other'" in notes[0] and "Volume=notes..notes.other-%i:/other" in unit, (said, unit)
 
 
 @thorough
@@ -127,10 +127,11 @@ def test_a_broken_version_takes_the_whole_project_back():
 @thorough
 def test_a_mistyped_image_does_not_restart_the_database():
     question = ("exec", "db", "psql", "-tAc", "SELECT pg_postmaster_start_time()")
-    before = compose(*question).stdout
+    before, version = compose(*question).stdout, query("compose", "ps", "--file", FILE)["version"]
     with serving("a mistyped image"), edited(FILE, "build: {context: images, target: db}", "image: localhost:1/db"):
         errors = compose("up", "--no-build", "db", code=1).stderr
-    assert "cannot pull" in errors and "back at its previous version, and healthy" in errors, errors
+    assert "cannot pull 'localhost:1/db' for 'db'" in errors, errors
+    assert query("compose", "ps", "--file", FILE)["version"] == version
     assert compose(*question).stdout == before
 
 

@@ -20,7 +20,8 @@ package struct ComposeBuildVerb: Verb {
     package var buildArg: [String] = []
     @Flag(help: "Do not use the builder's cache.") package var noCache = false
     @Flag(help: "Pull the base images again.") package var pull = false
-    @Flag(name: .shortAndLong, help: "Print nothing unless a build fails.") package var quiet = false
+    @Flag(name: .shortAndLong, help: "Print nothing unless a build fails.") package var quiet =
+        false
     /// Docker's flag for what this command does anyway.
     @Flag(help: .hidden) package var push = false
     @OptionGroup package var globalOptions: GlobalOptions

@@ -17,7 +17,8 @@ package struct ComposeNoun: ParsableCommand {
             [
                 ComposeUpVerb.self, ComposeDownVerb.self, ComposeListVerb.self,
                 ComposeLogsVerb.self, ComposeExecVerb.self, ComposeConvertVerb.self,
-                ComposePullVerb.self, ComposeRunVerb.self, ComposeCopyVerb.self, ComposeStartVerb.self,
+                ComposePullVerb.self, ComposeRunVerb.self, ComposeCopyVerb.self,
+                ComposeStartVerb.self,
                 ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
                 ComposeConfigVerb.self, ComposeProjectsVerb.self,
             ])

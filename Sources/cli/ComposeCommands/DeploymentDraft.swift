@@ -172,12 +172,19 @@ struct DeploymentDraft {
             })
     }
 
-    /// Each message is printed once. Notices wait for the images, on which some of them depend.
+    /// Each message is printed once. Notices wait for the images, on which some of them depend, and
+    /// those about a service that is not deployed now are left out.
     private mutating func show(_ conversion: ComposeConversion) {
-        let notices = images == nil ? [] : conversion.notices.map(\.description)
+        let notices = images == nil ? [] : conversion.notices.filter(isRelevant).map(\.description)
         for line in conversion.warnings.map({ "warning: \($0)" }) + notices
         where printed.insert(line).inserted {
             session.note(line)
+        }
+    }
+
+    private func isRelevant(_ notice: ComposeMessage) -> Bool {
+        !project.services.contains {
+            !selected.contains($0) && notice.text.hasPrefix("service '\($0)':")
         }
     }
 
