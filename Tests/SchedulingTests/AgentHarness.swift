@@ -21,6 +21,8 @@ struct AgentHarness {
     private(set) var files: [String: String] = [:]
     private(set) var pulls: [String: String] = [:]
     private(set) var images: [String: String] = [:]
+    /// A start finds the image that the unit had before.
+    var recallsImages = false
     private(set) var calls: [Agent.Call: StoreRequest] = [:]
     private(set) var published: [[UInt8]: [UInt8]] = [:]
     private(set) var isPublishing = false
@@ -169,6 +171,9 @@ struct AgentHarness {
         case .file(let operation):
             perform(operation)
             if case .findVolumes = operation { return .file(operation, .done(volumes)) }
+            if case .findImage(let unit, _) = operation, recallsImages, let image = images[unit] {
+                return .file(operation, .done([image]))
+            }
             return .file(operation, .done([]))
         case .gate(let unit, let end): gates[unit] = end
         case .admission(let new): admission = new

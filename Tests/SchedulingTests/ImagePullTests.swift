@@ -42,6 +42,7 @@ import Wire
     }
 
     @Test mutating func aRegistrysDigestMayComeFromTheClusterUnderAnother() {
+        harness.recallsImages = true
         assign("web:1@" + Self.digests[0])
         pulled(Self.digests[1])
         #expect(harness.images[Self.unit] == "web@" + Self.digests[1])

@@ -75,7 +75,7 @@ struct ImageResolver {
     }
 
     private func config(of image: PushedImage, _ name: String) throws(CommandError) -> ImageConfig {
-        do { return try session.config(of: image, view) } catch {
+        do { return try ImageConfigReader(view, session).config(of: image) } catch {
             throw .failed("cannot use the image '\(name)': \(error.message)")
         }
     }

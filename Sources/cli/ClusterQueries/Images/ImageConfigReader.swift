@@ -8,11 +8,16 @@ internal import ImageFormat
 package import UnitFiles
 package import Wire
 
-extension CommandContext {
-    /// Reads the config of an image of the cluster from a machine that has it.
-    package func config(of image: PushedImage, _ view: ClusterView) throws(CommandError)
-        -> ImageConfig
-    {
+/// Reads the config of an image of the cluster from a machine that has it.
+package struct ImageConfigReader {
+    private let view: ClusterView
+    private let session: CommandContext
+
+    package init(_ view: ClusterView, _ session: CommandContext) {
+        (self.view, self.session) = (view, session)
+    }
+
+    package func config(of image: PushedImage) throws(CommandError) -> ImageConfig {
         let wanted = view.architectures.first
         let platform = image.platforms.first { $0.architecture == wanted } ?? image.platforms.first
         guard let blob = platform?.config else { throw .failed("it has no config") }
@@ -31,12 +36,12 @@ extension CommandContext {
 
     private func download(_ blob: ImageBlob, from address: Address) throws(CommandError) -> [UInt8]
     {
-        let connection = try client().machine(at: address)
+        let connection = try session.client().machine(at: address)
         defer { connection.close() }
         let decoder = BlobDecoder(sha256: blob.sha256, limit: blob.size)
         var (request, content) = (ImageFetchRequest(sha256: blob.sha256), [UInt8]())
         while true {
-            let part: ImageFetchResponse = try call("read its config") {
+            let part: ImageFetchResponse = try session.call("read its config") {
                 connection.fetchBlob(request, within: .seconds(20), then: $1)
             }
             guard decoder.decode(part.bytes, output: { content += $0 }),
