@@ -78,6 +78,7 @@ def test_words_arrive_unchanged():
     assert found["Config"]["Labels"]["text"] == text
 
 
+@slow
 def test_services_reach_each_other_by_all_their_names():
     database = {
         "command": SERVE,

@@ -682,7 +682,7 @@ void   martlet__machine__machine_tunnel_request__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[10] =
 {
   {
     "secret",
@@ -769,20 +769,8 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
-    "container_only",
-    8,
-    PROTOBUF_C_LABEL_NONE,
-    PROTOBUF_C_TYPE_BOOL,
-    0,   /* quantifier_offset */
-    offsetof(Martlet__Machine__CallTicket, container_only),
-    NULL,
-    NULL,
-    0,             /* flags */
-    0,NULL,NULL    /* reserved1,reserved2, etc */
-  },
-  {
     "user",
-    9,
+    8,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_STRING,
     0,   /* quantifier_offset */
@@ -794,7 +782,7 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
   },
   {
     "directory",
-    10,
+    9,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_STRING,
     0,   /* quantifier_offset */
@@ -806,7 +794,7 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
   },
   {
     "environment",
-    11,
+    10,
     PROTOBUF_C_LABEL_REPEATED,
     PROTOBUF_C_TYPE_STRING,
     offsetof(Martlet__Machine__CallTicket, n_environment),
@@ -819,21 +807,20 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
 };
 static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
   1,   /* field[1] = arguments */
-  7,   /* field[7] = container_only */
-  9,   /* field[9] = directory */
-  10,   /* field[10] = environment */
+  8,   /* field[8] = directory */
+  9,   /* field[9] = environment */
   4,   /* field[4] = follow */
   6,   /* field[6] = json */
   3,   /* field[3] = lines */
   0,   /* field[0] = secret */
   5,   /* field[5] = since_us */
   2,   /* field[2] = terminal */
-  8,   /* field[8] = user */
+  7,   /* field[7] = user */
 };
 static const ProtobufCIntRange martlet__machine__call_ticket__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
 {
@@ -843,7 +830,7 @@ const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
   "Martlet__Machine__CallTicket",
   "martlet.machine",
   sizeof(Martlet__Machine__CallTicket),
-  11,
+  10,
   martlet__machine__call_ticket__field_descriptors,
   martlet__machine__call_ticket__field_indices_by_name,
   1,  martlet__machine__call_ticket__number_ranges,

@@ -72,10 +72,6 @@ struct  Martlet__Machine__CallTicket
    */
   protobuf_c_boolean json;
   /*
-   * For logs: only what the unit's container has written.
-   */
-  protobuf_c_boolean container_only;
-  /*
    * For a command in a container: USER[:GROUP], the working directory, and variables as NAME=VALUE.
    * The defaults are the container's.
    */
@@ -86,7 +82,7 @@ struct  Martlet__Machine__CallTicket
 };
 #define MARTLET__MACHINE__CALL_TICKET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__call_ticket__descriptor) \
-    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
+    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 struct  Martlet__Machine__Window

@@ -21,8 +21,6 @@ package struct CallTicket: WireMessage {
     package var sinceUs: UInt64
     /// For logs: each entry as a JSON object, in journalctl's format.
     package var json: Bool
-    /// For logs: only what the unit's container has written.
-    package var containerOnly: Bool
     /// For a command in a container: USER[:GROUP], the working directory, and variables as
     /// NAME=VALUE.
     /// The defaults are the container's.
@@ -40,7 +38,6 @@ package struct CallTicket: WireMessage {
         follow: Bool = false,
         sinceUs: UInt64 = 0,
         json: Bool = false,
-        containerOnly: Bool = false,
         user: String = "",
         directory: String = "",
         environment: [String] = []
@@ -52,7 +49,6 @@ package struct CallTicket: WireMessage {
         self.follow = follow
         self.sinceUs = sinceUs
         self.json = json
-        self.containerOnly = containerOnly
         self.user = user
         self.directory = directory
         self.environment = environment
@@ -84,7 +80,6 @@ extension CallTicket: @unsafe Packed {
         follow = unsafe raw.follow != 0
         sinceUs = unsafe raw.since_us
         json = unsafe raw.json != 0
-        containerOnly = unsafe raw.container_only != 0
         user = unsafe String(unpacking: raw.user)
         directory = unsafe String(unpacking: raw.directory)
         environment = unsafe Array(unpacking: raw.environment, raw.n_environment)
@@ -99,7 +94,6 @@ extension CallTicket: @unsafe Packed {
         unsafe raw.follow = follow ? 1 : 0
         unsafe raw.since_us = sinceUs
         unsafe raw.json = json ? 1 : 0
-        unsafe raw.container_only = containerOnly ? 1 : 0
         unsafe raw.user = arena.copy(user)
         unsafe raw.directory = arena.copy(directory)
         unsafe raw.n_environment = environment.count
