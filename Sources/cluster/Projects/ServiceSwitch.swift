@@ -50,7 +50,7 @@ package struct ServiceSwitch {
         (record.version, record.phase) = (record.version + 1, .deploying)
         (record.id, record.since) = (id, now.nanoseconds)
         (record.cause, record.unhealthy, record.log, record.completed) = ("", "", [], [])
-        (record.failedUnit, record.failedMachine) = ("", "")
+        (record.failedUnit, record.failedMachine, record.isRefused) = ("", "", false)
     }
 
     private func check(_ action: Action) throws(PlanRefusal) {
