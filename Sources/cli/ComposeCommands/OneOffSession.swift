@@ -17,7 +17,7 @@ struct OneOffSession {
 
     private static let leaseSeconds: Int64 = 30
     /// How long the unit may make no progress, on its way to a machine or off it.
-    private static let patience = Instant.Span.seconds(60)
+    private static let stallTimeout = Instant.Span.seconds(60)
 
     private var session: CommandContext { client.session }
 
@@ -72,7 +72,7 @@ struct OneOffSession {
         }
         while true {
             _ = try client.watch(
-                for: timeout ?? OneOffSession.patience, with: [.volumes], remind: remind
+                for: timeout ?? OneOffSession.stallTimeout, with: [.volumes], remind: remind
             ) { view in
                 (stage, last) = (run.stage(in: view), view)
                 if case .waiting = stage { return interrupt.came }
@@ -94,6 +94,6 @@ struct OneOffSession {
         let request = LeaseRevokeRequest(id: lease)
         let outcome = store.wait { store.revoke(request, session.retryPolicy, then: $0) }
         guard case .success = outcome, let run else { return }
-        _ = try? client.watch(for: OneOffSession.patience, until: run.isGone)
+        _ = try? client.watch(for: OneOffSession.stallTimeout, until: run.isGone)
     }
 }

@@ -38,7 +38,7 @@ package struct OneOffRun {
     package let unit: UnitName
     /// One transaction.
     package private(set) var writes: [GuardedWrite] = []
-    private let wish: UnitWish
+    private let desired: UnitWish
     private let spec: UnitSpec
 
     /// `service` has the text for this run.
@@ -54,12 +54,12 @@ package struct OneOffRun {
             + "\n[X-Run]\nLease=\(Hex.id(secrets.lease))\n"
             + (OneOffRun.home(of: service.unit, view).map { "\n[X-Martlet]\nMachineID=\($0)\n" }
                 ?? "")
-        (wish, spec) = (UnitWish(text: text, target: .launched), UnitSpec(text, of: unit))
+        (desired, spec) = (UnitWish(text: text, target: .launched), UnitSpec(text, of: unit))
         let keys = ProjectKeys(project: project)
         for name in Set(spec.secrets).sorted() {
             if let value = secrets.values[name] { add(keys.secret(name), value, secrets.lease) }
         }
-        add(SystemKeys.units + unit.description.utf8, wish.encoded, secrets.lease)
+        add(SystemKeys.units + unit.description.utf8, desired.encoded, secrets.lease)
         // The project owns the volumes that the run creates, so that `down --volumes` finds them.
         var record = view.projects[project] ?? ProjectRecord(phase: .deployed)
         let known = record.volumes
@@ -95,7 +95,7 @@ package struct OneOffRun {
 
     package func stage(in view: ClusterView) -> Stage {
         let name = unit.description
-        guard view.desiredStates[name]?.text == wish.text else {
+        guard view.desiredStates[name]?.text == desired.text else {
             return .failed("its unit '\(name)' was removed")
         }
         if let state = view.jobState(of: name) {
@@ -104,7 +104,7 @@ package struct OneOffRun {
         }
         for place in view.currentLocations(name) {
             guard let report = place.report else { continue }
-            if report.hash == wish.hash, report.sub == "start" {
+            if report.hash == desired.hash, report.sub == "start" {
                 return .ready(machine: place.machine)
             }
             if !report.pulling.isEmpty {
@@ -120,7 +120,7 @@ package struct OneOffRun {
 
     /// Whether the unit has left every machine that is online.
     package func isGone(in view: ClusterView) -> Bool {
-        view.desiredStates[unit.description].map { $0.text != wish.text }
+        view.desiredStates[unit.description].map { $0.text != desired.text }
             ?? ServiceJudge(view).isGone(unit.description, isStrict: false)
     }
 }
