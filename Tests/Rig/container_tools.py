@@ -183,6 +183,21 @@ def test_collection_keeps_the_images_that_units_name():
     assert out("docker", "images", "--format", "{{.Tag}}", f"{REGISTRY}/kept") == "2"
 
 
+def test_a_client_that_connects_during_a_start_is_not_left_waiting():
+    """podman listens on a published port before it forwards it, and accepts nothing there."""
+    script = f"""
+        podman run --detach --name early --publish 8097:80 {PROBE} httpd -f >/dev/null &
+        until exec 3<>/dev/tcp/127.0.0.1/8097 || ((SECONDS > 60)); do :; done 2>/dev/null
+        printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3
+        wait $! || exit
+        timeout 20 cat <&3 >/dev/null 2>&1
+        echo $?
+    """
+    status = out("bash", "-c", script)
+    run("podman", "rm", "--force", "--time", "0", "early")
+    assert status in ("0", "1"), "the connection was neither answered nor reset"
+
+
 @slow
 def test_a_pull_from_a_silent_registry_ends():
     silent = "127.0.0.1:5009"
