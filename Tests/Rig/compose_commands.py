@@ -76,6 +76,9 @@ def test_a_project_is_set_up_and_looked_after():
     script = "echo $A $B $PWD $(id -u); rm /bin/tar /bin/sh"
     assert compose(folder, "exec", *options, "app", "sh", "-c", script).stdout == "flag file /tmp 0\n"
     assert "no user 'ann'" in compose(folder, "exec", "-u", "ann", "app", "id", code=126).stderr
+    assert "no program 'tar'" in compose(folder, "exec", "app", "tar", code=127).stderr
+    assert "Started" in compose(folder, "logs", "--since", "1h", "-t", "app").stdout
+    assert compose(folder, "logs", "--since", "2100-01-01", "app").stdout == ""
     until("only the service has the volume", lambda: rows("daily_data")[0]["units"] == ["daily:app.service"])
 
     (folder / "tree" / "inner").mkdir(parents=True)

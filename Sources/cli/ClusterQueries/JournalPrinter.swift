@@ -12,11 +12,13 @@ package struct JournalPrinter {
     private let ticket: CallTicket
     private let session: CommandContext
 
-    package init(lines: UInt32, follow: Bool, _ session: CommandContext) {
+    /// `since` is in seconds since 1970.
+    package init(lines: UInt32, follow: Bool, since: UInt64 = 0, _ session: CommandContext) {
         if lines > Tickets.Limits.lines {
             session.note("showing at most \(Tickets.Limits.lines) lines from each machine")
         }
-        ticket = CallTicket(lines: lines, follow: follow, json: session.isJSON)
+        ticket = CallTicket(
+            lines: lines, follow: follow, sinceUs: since * 1_000_000, json: session.isJSON)
         self.session = session
     }
 

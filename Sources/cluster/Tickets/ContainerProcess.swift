@@ -29,6 +29,19 @@ package struct ContainerProcess {
 
     private var variables: [String] { json["env"]?.items?.compactMap(\.text) ?? [] }
 
+    /// Where the runtime looks for the program.
+    package var programPaths: [String] {
+        let (name, directory) = (json["args"]?.items?.first?.text ?? "", json["cwd"]?.text ?? "/")
+        let search = variables.last { $0.hasPrefix("PATH=") }?.dropFirst("PATH=".count) ?? ""
+        let paths =
+            name.contains("/")
+            ? [name]
+            : search.split(separator: ":", omittingEmptySubsequences: false).map {
+                "\($0.isEmpty ? "." : $0)/\(name)"
+            }
+        return paths.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
+    }
+
     private mutating func set(_ name: String, _ value: JSON) {
         json = .object((json.members ?? []).filter { $0.name != name } + [.init(name, value)])
     }

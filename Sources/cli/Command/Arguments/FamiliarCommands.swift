@@ -122,7 +122,6 @@ enum FamiliarCommands {
         case ("--rev", _): "Use --revision"
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
         case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
-        case ("--since", "martlet compose logs"): "There is no time filter; use --tail"
         case ("--no-recreate", "martlet compose up"):
             "Only changed services restart; 'martlet compose start' changes none"
         case ("--abort-on-container-exit", "martlet compose up"),

@@ -7,6 +7,9 @@ import Wire
 
 /// The running container of a unit, as the arguments of its monitor describe it.
 struct UnitContainer {
+    /// The runtime would exit with 255, which a script cannot tell from the command's own failure.
+    struct MissingProgram: Error {}
+
     /// The process ID of conmon.
     let monitor: Int32
     let id: String
@@ -40,6 +43,11 @@ struct UnitContainer {
         let bytes = try SmallFile.read(bundle + "/config.json", limit: UnitContainer.fileLimit)
         let process = try ContainerProcess(
             try JSON(parsing: bytes)["process"] ?? .null, command: command, ticket, read: text)
+        // The container's /proc has no "self" for this process.
+        let exists = { (path: String) in path.hasPrefix("/proc/") || PathKind(of: path) == .file }
+        if (try? inRoot { process.programPaths.contains(where: exists) }) == false {
+            throw MissingProgram()
+        }
         let file = try FileDescriptor(
             opening: processFile, O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600)
         try file.writeAll(Array(process.json.line.utf8))

@@ -1,0 +1,14 @@
+import Compose
+import Testing
+
+@Suite struct TimeTests {
+    @Test(
+        arguments: [
+            ("1m", 99_940), ("1h30m", 94_600), ("100h", 0), ("1970-01-02", 86_400),
+            ("1970-01-01T00:01:00Z", 60), ("1700000000", 1_700_000_000), ("today", nil), ("", nil),
+            ("99999999999999999", nil),
+        ] as [(String, UInt64?)])
+    func sinceTakesDockersForms(text: String, seconds: UInt64?) {
+        #expect(ComposeTime.seconds(text, now: 100_000) == seconds)
+    }
+}
