@@ -494,7 +494,7 @@ let package = Package(
         library(
             "cli/ComposeCommands",
             [
-                "Compose", "Projects", "ImageCatalog", "Problems", "Plans", "Tickets",
+                "Compose", "Projects", "ImageCatalog", "Records", "Problems", "Plans", "Tickets",
                 "VolumeControl", "VolumeFiles", "Volumes",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,

@@ -101,11 +101,11 @@ import UnitFiles
     }
 
     @Test(arguments: [
-        ("always", ComposeImage.Policy.always), ("if_not_present", .missing), ("never", .never),
+        ("always", PullPolicy.always), ("if_not_present", .missing), ("never", .never),
         ("daily", .every(seconds: 86_400)), ("every_12h", .every(seconds: 43_200)),
         ("refresh, pull_refresh_after: 1m", .every(seconds: 60)),
     ])
-    func pullPolicies(text: String, policy: ComposeImage.Policy) throws {
+    func pullPolicies(text: String, policy: PullPolicy) throws {
         let converted = try Converted(web: "pull_policy: \(text)")
         #expect(converted.project.images.map(\.policy) == [policy] && converted.messages.isEmpty)
     }

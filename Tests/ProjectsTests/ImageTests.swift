@@ -58,8 +58,7 @@ import Wire
 
     private mutating func pull(_ number: UInt8) throws {
         try keep(number)
-        let name = ImageName(Self.image(number).reference)
-        perform(cluster.view.pushedImages.settingPending([name], in: "shop"))
+        cluster.commit(images.writes(afterPulling: ["db": Self.image(number)]))
     }
 
     private mutating func deploy(more: String = "") throws {
@@ -117,12 +116,38 @@ import Wire
         try pull(3)
         collect()
         #expect(cluster.view.pushedImages.images.count == 2 && reference == Self.image(3).reference)
-        #expect(images.isNext(Self.image(3)) && !images.isNext(Self.image(2)))
+        #expect(images.next(for: "db") == Self.image(3).reference)
+        try cluster.deploy([service("db", Self.image(3))])
+        #expect(images.next(for: "db") == nil && cluster.record?.pendingImages == [])
+    }
+
+    @Test mutating func aPullWaitsForEachServiceOfItsTag() throws {
+        try keep(1)
+        try cluster.deploy(["db", "app"].map { service($0, Self.image(1)) })
+        try pull(2)
+        try keep(3)
+        try cluster.up(["db", "app"].map { service($0, Self.image(3)) }) { $0.select(["app"]) }
+        cluster.settle()
+        #expect(["db", "app"].map(images.next) == [Self.image(3).reference, nil])
+    }
+
+    @Test mutating func aTagThatHasMovedBackEndsTheWaitOfAPull() throws {
+        try deploy()
+        try pull(2)
+        try deploy()
+        #expect(reference == Self.image(1).reference)
+    }
+
+    @Test mutating func aPullAloneLeavesNothingAfterDown() throws {
+        try pull(1)
+        #expect(reference == Self.image(1).reference)
+        try cluster.down()
+        #expect(cluster.record == nil)
     }
 
     @Test mutating func afterARollbackTheOldDigestStays() throws {
         try deploy()
-        try keep(2)
+        try pull(2)
         let plan = try cluster.up([service("db", Self.image(2), "crash")])
         #expect(plan.entries.first?.imageChange?.old == Self.image(1).reference)
         #expect(plan.entries.first?.changes == ["Exec", "Image"])
@@ -149,12 +174,14 @@ import Wire
 
     @Test mutating func aProjectWithVolumesKeepsItsDigestsWhileItIsDown() throws {
         try deploy(more: "Volume=shop_data:/data")
-        perform(images.retention)
         try cluster.down()
         cluster.settle()
         collect()
         #expect(reference == Self.image(1).reference)
-        perform(images.release)
+        try cluster.up([service("db", Self.image(2), "crash", more: "Volume=shop_data:/data")])
+        cluster.settle()
+        #expect(reference == Self.image(1).reference)
+        cluster.commit(try ProjectVolumes(of: "shop", cluster.view).writes(afterDeletingOn: ["m1"]))
         collect()
         #expect(reference == nil && cluster.view.pushedImages.images.isEmpty)
     }
@@ -168,6 +195,9 @@ import Wire
         let pull = Pull(reference: Self.image(1).reference, policy: .missing)
         #expect(source() == .machine(pull, otherwise: nil))
         #expect(images.guess(for: "db", "db:2").config.volumes == ["/data"])
+        try cluster.down()
+        cluster.settle()
+        #expect(cluster.view.imagePins.isEmpty && source() == .machine(pull, otherwise: nil))
     }
 
     @Test(

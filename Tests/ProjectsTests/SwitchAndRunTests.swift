@@ -63,6 +63,15 @@ import Wire
         #expect(try perform(.restart, ["migrate"], in: &cluster) == ["put migrate"])
     }
 
+    @Test func aSwitchForgetsAnEarlierRefusal() throws {
+        var cluster = try deployed()
+        var record = try #require(cluster.record)
+        (record.phase, record.isRefused) = (.rolledBack, true)
+        cluster.put(ProjectKeys(project: "shop").record, record.encoded)
+        _ = try perform(.restart, ["db"], in: &cluster)
+        #expect(cluster.record?.isRefused == false)
+    }
+
     @Test func aSwitchDoesNotReplaceADeployment() throws {
         var cluster = TestCluster()
         try cluster.up(services)

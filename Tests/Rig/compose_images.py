@@ -55,6 +55,7 @@ def test_a_digest_stays_until_the_user_pulls():
     assert f"moving:latest@{first[:19]}" in compose("tag", services, "ps").stdout
     assert second[:19] in compose("tag", services, "pull").stdout
     assert version("tag", "db") == "first"
+    assert second[:19] in compose("tag", services, "ps").stderr
 
     delete_from_registry("moving")
     assert second[:19] in compose("tag", services, "up").stdout

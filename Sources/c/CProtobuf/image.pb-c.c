@@ -495,7 +495,7 @@ const ProtobufCMessageDescriptor martlet__image__image_platform__descriptor =
   (ProtobufCMessageInit) martlet__image__image_platform__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__image__pushed_image__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__image__pushed_image__field_descriptors[6] =
 {
   {
     "index",
@@ -569,24 +569,11 @@ static const ProtobufCFieldDescriptor martlet__image__pushed_image__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
-  {
-    "pending",
-    7,
-    PROTOBUF_C_LABEL_REPEATED,
-    PROTOBUF_C_TYPE_STRING,
-    offsetof(Martlet__Image__PushedImage, n_pending),
-    offsetof(Martlet__Image__PushedImage, pending),
-    NULL,
-    &protobuf_c_empty_string,
-    0,             /* flags */
-    0,NULL,NULL    /* reserved1,reserved2, etc */
-  },
 };
 static const unsigned martlet__image__pushed_image__field_indices_by_name[] = {
   0,   /* field[0] = index */
   3,   /* field[3] = is_build */
   5,   /* field[5] = origins */
-  6,   /* field[6] = pending */
   1,   /* field[1] = platforms */
   2,   /* field[2] = pushed */
   4,   /* field[4] = unused_since */
@@ -594,7 +581,7 @@ static const unsigned martlet__image__pushed_image__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__image__pushed_image__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__image__pushed_image__descriptor =
 {
@@ -604,7 +591,7 @@ const ProtobufCMessageDescriptor martlet__image__pushed_image__descriptor =
   "Martlet__Image__PushedImage",
   "martlet.image",
   sizeof(Martlet__Image__PushedImage),
-  7,
+  6,
   martlet__image__pushed_image__field_descriptors,
   martlet__image__pushed_image__field_indices_by_name,
   1,  martlet__image__pushed_image__number_ranges,

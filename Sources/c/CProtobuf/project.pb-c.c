@@ -599,7 +599,7 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[16] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[17] =
 {
   {
     "version",
@@ -793,6 +793,18 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "pending_images",
+    23,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__ProjectRecord, n_pending_images),
+    offsetof(Martlet__Project__ProjectRecord, pending_images),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
   4,   /* field[4] = cause */
@@ -804,6 +816,7 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
   10,   /* field[10] = id */
   13,   /* field[13] = is_refused */
   7,   /* field[7] = log */
+  16,   /* field[16] = pending_images */
   1,   /* field[1] = phase */
   9,   /* field[9] = secrets */
   2,   /* field[2] = services */
@@ -816,7 +829,7 @@ static const ProtobufCIntRange martlet__project__project_record__number_ranges[2
 {
   { 1, 0 },
   { 20, 13 },
-  { 0, 16 }
+  { 0, 17 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -826,7 +839,7 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  16,
+  17,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
   2,  martlet__project__project_record__number_ranges,

@@ -43,7 +43,6 @@ package struct ComposeDownVerb: Verb {
             _ = try plan(client, before)
             try session.confirm(yes, "delete \(Formatting.names(names)) with all data".printable)
         }
-        try client.changeImages { images, _ in volumes ? images.release : images.retention }
         try remove(client)
         let offline = Set(services.flatMap(before.machines(of:))).filter {
             before.machines[$0] == nil
@@ -70,7 +69,7 @@ package struct ComposeDownVerb: Verb {
     private func remove(_ client: ProjectClient) throws(CommandError) {
         var record: ProjectRecord?
         try client.session.commit("remove project '\(client.name)'") { () throws(CommandError) in
-            let view = try client.read()
+            let view = try client.read(with: ProjectImages.kinds)
             let removal = try planned { () throws(PlanRefusal) in
                 try ProjectRemoval(of: client.name, view, id: Loop.seed(), at: Loop.wallClock)
             }

@@ -5,6 +5,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import Problems
 internal import Projects
+internal import UnitFiles
 internal import Wire
 
 package struct ComposeListVerb: Verb {
@@ -23,7 +24,7 @@ package struct ComposeListVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let client = ProjectClient(try project.name(session), session)
-        let view = try client.read()
+        let view = try client.read(with: ProjectImages.kinds)
         let record = view.projects[client.name] ?? ProjectRecord()
         guard !listing.isRequested else {
             let selected = record.services.isEmpty ? [] : try client.services(services, in: view)
@@ -41,6 +42,13 @@ package struct ComposeListVerb: Verb {
             table.add(
                 [service.name] + (application?.cells ?? ["-", "not started", "-", "-", "-", ""])
                     + [machines.isEmpty ? "-" : machines])
+        }
+        let images = ProjectImages(of: client.name, view)
+        for (service, _) in rows {
+            guard let next = images.next(for: service.name) else { continue }
+            session.note(
+                "the tag of '\(service.name)' has moved; 'martlet compose up' deploys "
+                    + ServiceImage.shortened(next).printable)
         }
         let lines = [
             table.text, "", TerminalText.escape("project '\(client.name)': \(record.summary)"),

@@ -3,7 +3,6 @@ internal import Base
 internal import ClusterModel
 package import CommandBase
 internal import Compose
-internal import ImageCatalog
 internal import Projects
 internal import UnitFiles
 
@@ -40,20 +39,13 @@ package struct ComposePullVerb: Verb {
         }
         let before = ProjectImages(of: client.name, try client.read())
         let pulled = try pull(wanted, client)
-        let names = pulled.values.map(\.reference).sorted().map { ImageName($0) }
-        try client.changeImages { $1.settingPending(names, in: client.name) }
-        let after = ProjectImages(of: client.name, try client.read(with: ProjectImages.kinds))
+        try client.changeImages { $0.writes(afterPulling: pulled) }
         let rows = wanted.compactMap { image in
             pulled[image.service].map {
-                (image.service, $0, $0 != before.guess(for: image.service, image.name))
+                (image.service, $0, before.isNew($0, for: image.service))
             }
         }
         show(rows, session)
-        if let (service, _, _) = rows.first(where: { $2 && !after.isNext($1) }) {
-            throw .failed(
-                "the cluster does not keep the new image of '\(service)'. Deploy it with "
-                    + "'martlet compose up --pull always'")
-        }
     }
 
     private func pull(_ wanted: [ComposeImage], _ client: ProjectClient) throws(CommandError)

@@ -67,7 +67,7 @@ package struct ComposeRunVerb: Verb {
         let preview = try draft.plan()
         _ = try draft.unit(for: run, secrets: [:], view)
         try draft.findImages(building: !noBuild, mayBeMissing: false)
-        try draft.keepImagesForNextDeployment()
+        try client.changeImages { $0.writes(beforeRunning: draft.images ?? [:]) }
         try draft.pushFiles(isDryRun: false)
         if !noDeps { try startDependencies(in: project, client) }
         let question = MountQuestion(client: client, given: onConflict, isDryRun: false)

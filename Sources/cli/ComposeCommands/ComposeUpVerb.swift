@@ -118,7 +118,6 @@ package struct ComposeUpVerb: Verb {
             }
             throw error
         }
-        try draft.takePendingImages(of: Set(project.services))
         // The first write to a mount may have come after the comparison, and kept the old files.
         let late = try MountDelivery(mounts.latent, client, question)
         if !late.editedServices.isEmpty {
@@ -156,9 +155,6 @@ package struct ComposeUpVerb: Verb {
             client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
         }
         try mounts.markAsSent()
-        // A rollback removes a new service, so its image waits until it has come up.
-        try draft.takePendingImages(
-            of: Set(plan.entries.filter { $0.stored != nil }.map(\.service.name)))
         return plan
     }
 

@@ -30,10 +30,9 @@ struct DeploymentDraft {
     var named: Set<String>
     private(set) var secrets: [(name: String, value: [UInt8])] = []
     /// `up --pull`.
-    var pullPolicy: ComposeImage.Policy?
+    var pullPolicy: PullPolicy?
     /// By service; nil until they are found.
-    private var images: [String: ServiceImage]?
-    private var hasPendingImages = false
+    private(set) var images: [String: ServiceImage]?
     private var printed: Set<String> = []
     private var localImages: [ComposeConversion.LocalImage] = []
     /// The references of `localImages` by path; nil until they are pushed.
@@ -69,28 +68,6 @@ struct DeploymentDraft {
         var resolver = try ImageResolver(client)
         (resolver.policy, resolver.isDryRun) = (pullPolicy, mayBeMissing)
         images = try resolver.resolve(wanted, built: built)
-        hasPendingImages = resolver.hasPending
-    }
-
-    /// A run that migrates a database is followed by a deployment, which must get the same digest.
-    func keepImagesForNextDeployment() throws(CommandError) {
-        try client.changeImages { deployed, records in
-            let new = (images ?? [:]).filter { deployed.guess(for: $0, $1.name ?? "") != $1 }
-            let names = new.values.map(\.reference).sorted().map { ImageName($0) }
-            return records.settingPending(names, in: project.name)
-        }
-    }
-
-    /// Ends the wait of the pulled images that these services have got. After a rollback, they then
-    /// keep their digests until the next pull.
-    func takePendingImages(of services: Set<String>) throws(CommandError) {
-        guard hasPendingImages else { return }
-        let left = Set(project.images.filter { !selected.contains($0.service) }.map(\.name))
-        let names = project.images.filter {
-            services.contains($0.service) && !left.contains($0.name)
-        }
-        .map { ImageName($0.name) }
-        try client.changeImages { $1.settingPending([], removing: names, in: project.name) }
     }
 
     /// Pushes the large paths that are only read, unless the cluster has the same files.
@@ -183,9 +160,7 @@ struct DeploymentDraft {
     }
 
     private func isRelevant(_ notice: ComposeMessage) -> Bool {
-        !project.services.contains {
-            !selected.contains($0) && notice.text.hasPrefix("service '\($0)':")
-        }
+        notice.service.map(selected.contains) ?? true
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {

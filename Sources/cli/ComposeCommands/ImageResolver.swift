@@ -8,6 +8,7 @@ internal import Compose
 internal import EventLoop
 internal import ImageCatalog
 internal import Projects
+internal import Records
 internal import UnitFiles
 internal import Wire
 
@@ -16,7 +17,7 @@ struct ImageResolver {
     private typealias Waiting = (image: ComposeImage, otherwise: ServiceImage?)
 
     /// `up --pull`, which replaces each service's `pull_policy`.
-    var policy: ComposeImage.Policy?
+    var policy: PullPolicy?
     /// Nothing is pulled.
     var isDryRun = false
     private let client: ProjectClient
@@ -26,7 +27,6 @@ struct ImageResolver {
     /// The pulls that run at the same time.
     private static let parallel = 4
 
-    var hasPending: Bool { images.hasPending }
     private var session: CommandContext { client.session }
 
     init(_ client: ProjectClient) throws(CommandError) {
@@ -63,13 +63,7 @@ struct ImageResolver {
     }
 
     private func source(of image: ComposeImage, built: String?) -> ProjectImages.Source {
-        let own: PullPolicy =
-            switch image.builder == nil ? policy ?? image.policy : .missing {
-            case .never: .never
-            case .missing: .missing
-            case .always: .always
-            case .every(let seconds): .every(seconds: seconds)
-            }
+        let own = image.builder == nil ? policy ?? image.policy : .missing
         return built.flatMap { images.source(ofBuilt: image.name, $0) }
             ?? images.source(of: image.service, image.name, own, at: Loop.wallClock)
     }
@@ -187,18 +181,10 @@ struct ImageResolver {
 }
 
 extension ProjectClient {
-    /// Changes the records of the project's images, as `plan` says for their present state.
-    func changeImages(_ plan: (ProjectImages, ImageRecords) -> TxnRequest?) throws(CommandError) {
-        for _ in 0..<5 {
-            let view = try read(with: ProjectImages.kinds)
-            guard let request = plan(ProjectImages(of: name, view), view.pushedImages) else {
-                return
-            }
-            let result: TxnResponse = try session.call("change the images of '\(name)'") {
-                $0.transact(request, session.retryPolicy, then: $1)
-            }
-            if result.succeeded { return }
+    /// Commits what `plan` returns for the present state of the project's images.
+    func changeImages(_ plan: (ProjectImages) -> [GuardedWrite]) throws(CommandError) {
+        try session.commit("change the images of '\(name)'") { () throws(CommandError) in
+            plan(ProjectImages(of: name, try read(with: ProjectImages.kinds)))
         }
-        throw .failed("the images of '\(name)' keep changing. Try again")
     }
 }

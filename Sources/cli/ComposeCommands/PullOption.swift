@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import CommandBase
 internal import Compose
+internal import UnitFiles
 
 /// `--pull` of `up` and `run`.
 package struct PullOption: ParsableArguments {
@@ -13,9 +14,9 @@ package struct PullOption: ParsableArguments {
 
     package init() {}
 
-    func policy() throws(CommandError) -> ComposeImage.Policy? {
+    func policy() throws(CommandError) -> PullPolicy? {
         guard let pull, pull != "policy" else { return nil }
-        guard let policy = ComposeImage.Policy(pull) else {
+        guard let policy = PullPolicy(pull) else {
             throw .usage("invalid --pull '\(pull.printable)': expected always, missing or never")
         }
         return policy

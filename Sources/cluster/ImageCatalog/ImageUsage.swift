@@ -12,10 +12,16 @@ package struct ImageUsage {
 
     private let records: ImageRecords
     private var units: [ImageKey: Set<String>] = [:]
+    /// The images that wait for a project's next deployment.
+    private var pending: Set<ImageKey> = []
 
     package init(_ view: ClusterView) {
         records = view.pushedImages
         guard !records.images.isEmpty else { return }
+        pending = Set(
+            view.projects.flatMap { [records] project, record in
+                record.pendingImages.compactMap { records.find(ImageName($0), in: project)?.key }
+            })
         var parsed: Set<[String]> = []
         for (unit, text) in ImageUsage.files(in: view) {
             guard let name = try? UnitName(unit) else { continue }
@@ -97,7 +103,7 @@ package struct ImageUsage {
         for image in records.stored where operations.count < Limits.batch {
             var record = image.content
             let isKept =
-                units[image.key] != nil || !record.pending.isEmpty
+                units[image.key] != nil || pending.contains(image.key)
                 || (!record.isBuild && tags[image.key] != nil)
             if !isKept, record.unusedSince != 0, record.unusedSince <= now,
                 now - record.unusedSince >= Limits.unusedSeconds

@@ -124,7 +124,7 @@ package struct PushPlan {
             let record = PushedImage(
                 index: image.index, platforms: image.platforms, pushed: seconds,
                 isBuild: isBuild && old.isBuild,
-                origins: Array(origins.withoutRepeats.suffix(Limits.origins)), pending: old.pending)
+                origins: Array(origins.withoutRepeats.suffix(Limits.origins)))
             writes[key] = record.encoded
             if name.digest == nil {
                 writes[name.tagKey(in: namespace)] = Array(image.root.digest.utf8)

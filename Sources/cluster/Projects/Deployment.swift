@@ -155,6 +155,12 @@ struct Deployment {
         {
             write(nil, at: index, as: .applied)
         }
+        let texts = { [record, view] (change: ServiceChange) in
+            record.services.filter { $0.change == change }.map {
+                view.desiredText(of: $0, in: record)
+            }
+        }
+        record.takePending(for: texts(.add), leaving: texts(.ignore))
         finish(.deployed, unhealthy: excused) { $0.change == .remove }
     }
 

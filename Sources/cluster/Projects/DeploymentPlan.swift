@@ -87,11 +87,10 @@ package struct DeploymentPlan {
         try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
         outages = request.services.compactMap { outage(of: $0, view) }
-        guard !isSettled(judge) || !request.edited.isEmpty else { return }
-        record = ProjectRecord(
-            version: previous.version + 1, phase: .deploying, services: entries.map(\.service),
-            since: now.nanoseconds, secrets: previous.secrets, id: id,
-            volumes: request.volumes(after: view.volumeEntries(ofProject: request.project)))
+        guard !isSettled(judge) || !request.edited.isEmpty || overridesPendingImage else { return }
+        record = previous.successor(.deploying, entries.map(\.service), id: id, at: now)
+        record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))
+        takePendingImages()
         try write(request.secrets)
     }
 
@@ -283,6 +282,28 @@ package struct DeploymentPlan {
     }
 
     // MARK: The writes
+
+    /// A tag has moved back since it was pulled, so the digest of that pull must not wait any longer.
+    private var overridesPendingImage: Bool {
+        !previous.pendingImages.isEmpty
+            && entries.contains { entry in
+                guard entry.service.change == .keep,
+                    let name = ImageName(ofUnit: entry.wanted?.text ?? ""),
+                    let digest = previous.pendingDigest(of: ImageName(name.tagged))
+                else { return false }
+                return digest != name.digest
+            }
+    }
+
+    /// After a rollback, a service keeps its old digest until the next pull. A rollback removes a new
+    /// service, so its image waits until the deployment has succeeded.
+    private mutating func takePendingImages() {
+        let taken = entries.filter { ![.add, .ignore].contains($0.service.change) }
+        let others = entries.filter { $0.service.change == .ignore }
+        record.takePending(
+            for: taken.compactMap { $0.wanted?.text } + taken.compactMap { $0.stored?.text },
+            leaving: others.compactMap { $0.stored?.text })
+    }
 
     private mutating func write(_ secrets: ProjectSecrets) throws(PlanRefusal) {
         let changed = entries.filter { [.add, .update, .remove].contains($0.service.change) }

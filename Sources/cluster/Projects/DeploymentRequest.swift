@@ -45,13 +45,8 @@ package struct DeploymentRequest {
 
     /// Keeps only these services and, `withDependencies`, what they depend on.
     package mutating func select(_ names: Set<String>, withDependencies: Bool = true) {
-        let dependencies = Dictionary(services.map { ($0.name, $0.dependencies) }) { first, _ in
-            first
-        }
-        var (kept, open) = (names, withDependencies ? Array(names) : [])
-        while let name = open.popLast() {
-            open += (dependencies[name] ?? []).map(\.service).filter { kept.insert($0).inserted }
-        }
+        let all = services.map { ProjectService(name: $0.name, dependencies: $0.dependencies) }
+        let kept = withDependencies ? all.closure(of: names.sorted()) : names
         unselected.formUnion(services.map(\.name).filter { !kept.contains($0) })
         services.removeAll { !kept.contains($0.name) }
     }

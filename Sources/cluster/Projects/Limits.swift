@@ -8,14 +8,14 @@ enum Limits {
     static let watchedStart = Instant.Span.seconds(1)
     /// The lines of a failed service's log that are kept, and the characters of each.
     static let (logLines, logLineLength) = (20, 300)
-    /// The hexadecimal digits that a message shows of a digest.
-    static let digest = 12
     /// The least time that an updated instance gets to pass its container's check.
     static let shortestCheck = Instant.Span.seconds(30)
     /// The members, and the workers, that are asked for an image from a registry, and for one that
     /// only a machine can have.
     static let pullingMachines = 2
     static let localImageMachines = 8
+    /// The digests that wait for a deployment; the oldest give way.
+    static let pendingImages = 512
     /// The domains whose state a project's record has.
     static let reportedDomains = 200
     /// Characters of a secret's name before its version.

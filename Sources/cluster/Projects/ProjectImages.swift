@@ -2,16 +2,9 @@ package import Base
 package import ClusterModel
 internal import Containers
 internal import ImageCatalog
+package import Records
 package import UnitFiles
 package import Wire
-
-/// When an image is taken from its registry: Compose's `pull_policy`.
-package enum PullPolicy: Hashable, Sendable {
-    case never
-    case missing
-    case always
-    case every(seconds: UInt64)
-}
 
 /// Decides which image each service of a project runs.
 ///
@@ -35,6 +28,7 @@ package struct ProjectImages {
 
     private let project: String
     private let view: ClusterView
+    private let stored: ProjectRecord
     /// The files that the project's services have or are about to get, in the order of the record.
     private let units: [(service: String, unit: UnitName, text: String)]
     private let deployed: [(service: String, image: ServiceImage)]
@@ -46,7 +40,8 @@ package struct ProjectImages {
 
     package init(of project: String, _ view: ClusterView) {
         (self.project, self.view) = (project, view)
-        let record = view.projects[project] ?? ProjectRecord()
+        let record = view.projects[project] ?? ProjectRecord(phase: .deployed)
+        stored = record
         units = record.services.compactMap { service in
             let change = record.isActive ? view.projectUnits[service.unit] : nil
             let planned = change.map { (record.phase == .deploying ? $0.wanted : $0.before)?.text }
@@ -78,7 +73,9 @@ package struct ProjectImages {
             return .machine(pull, otherwise: policy == .always ? nil : current)
         }
         let policy: PullPolicy = policy == .never ? .never : .missing
-        if let digest = records.pending(wanted, in: project) {
+        if let digest = stored.pendingDigest(of: wanted),
+            digest != current.flatMap({ ImageName($0.reference).digest })
+        {
             return source(of: name, ProjectImages.pinned(name, to: digest), policy)
         }
         guard let current else {
@@ -97,13 +94,6 @@ package struct ProjectImages {
             let tagged = ImageName(name).reference(to: $0.content.root.digest, withTag: true)
             return source(of: name, tagged, $0.content)
         }
-    }
-
-    /// Whether a deployment without a pull would take this image.
-    package func isNext(_ image: ServiceImage) -> Bool {
-        let (name, pinned) = (ImageName(image.name ?? ""), ImageName(image.reference))
-        return pinned.digest == nil || name.digest != nil || records.find(name, in: project) != nil
-            || records.pending(name, in: project) == pinned.digest
     }
 
     /// Stands in for an image that has not been looked at. The service keeps the volumes that it has.
@@ -154,23 +144,55 @@ package struct ProjectImages {
         return (first + Array(own.prefix(count)) + Array(others.prefix(count))).withoutRepeats
     }
 
-    /// Makes the pulled images wait for the next deployment. With that, a database does not get another
-    /// version on its old volume after `martlet compose down`.
-    package var retention: TxnRequest? {
-        guard !view.volumeEntries(ofProject: project).isEmpty else { return nil }
-        let names = deployed.map { ImageName($0.image.reference) }.filter {
-            $0.digest != nil && records.pending(ImageName($0.tagged), in: project) == nil
-        }
-        return records.settingPending(names, in: project)
+    // MARK: What waits for a deployment
+
+    /// Whether the service would change with this image.
+    package func isNew(_ image: ServiceImage, for service: String) -> Bool {
+        image.reference != deployed.first { $0.service == service }?.image.reference
     }
 
-    /// Whether an image waits for a deployment.
-    package var hasPending: Bool { release != nil }
+    /// The reference that the service's tag has got since its deployment, by a pull or a push.
+    package func next(for service: String) -> String? {
+        guard let own = deployed.first(where: { $0.service == service })?.image else { return nil }
+        let reference =
+            switch source(of: service, own.name ?? "", .missing, at: .zero) {
+            case .deployed(let image): image.reference
+            case .cluster(let reference, _): reference
+            case .machine(let pull, _): pull.reference
+            }
+        return reference == own.reference ? nil : reference
+    }
 
-    /// Lets the cluster collect the images that wait for a deployment.
-    package var release: TxnRequest? {
-        let waiting = records.stored.flatMap(\.content.pending).map { ImageName($0) }
-        return records.settingPending([], removing: waiting, in: project)
+    /// Makes the next deployment take these images, which are given by service.
+    package func writes(afterPulling images: [String: ServiceImage]) -> [GuardedWrite] {
+        var next = stored
+        next.setPending(fromRegistry(images.values.map(\.reference).sorted()))
+        return Set(next.pendingImages) == Set(stored.pendingImages)
+            ? [] : [view.write(next, ProjectKeys(project: project))]
+    }
+
+    /// A run that migrates a database is followed by a deployment, which must get the same digest.
+    package func writes(beforeRunning images: [String: ServiceImage]) -> [GuardedWrite] {
+        writes(afterPulling: images.filter { current(of: $0, $1.name ?? "") != $1 })
+    }
+
+    /// What waits while the project is down, so that a database does not get another version on its
+    /// old volume. If services differ in the digest of one tag, that of a service with data counts.
+    var retained: [ImageName] {
+        let withData = units.filter { UnitSpec($0.text, of: $0.unit).keepsData }
+        let references = (withData + units).compactMap { service, _, text in
+            UnitFile(text).value("Container", "Image").map { name in
+                earlierDigest(of: service, name).map { ProjectImages.pinned(name, to: $0) } ?? name
+            }
+        }
+        return stored.pendingImages.map { ImageName($0) } + fromRegistry(references)
+    }
+
+    /// A pushed image has a tag in the cluster, which says what is next.
+    private func fromRegistry(_ references: [String]) -> [ImageName] {
+        references.filter { !$0.hasPrefix("localhost/") }.map { ImageName($0) }.filter {
+            records.find(ImageName($0.tagged), in: project) == nil
+        }
     }
 
     // MARK: What is deployed

@@ -10,22 +10,27 @@ package struct ProjectRemoval {
     package private(set) var record: ProjectRecord?
     package private(set) var writes: [GuardedWrite] = []
 
-    /// `id` is random, and `now` counts from 1970.
+    /// The view must have `ProjectImages.kinds`. `id` is random, and `now` counts from 1970.
     package init(of project: String, _ view: ClusterView, id: UInt64, at now: Instant)
         throws(PlanRefusal)
     {
-        guard var next = view.projects[project], !next.services.isEmpty || !next.secrets.isEmpty
-        else { return }
+        guard var next = view.projects[project] else { return }
+        let keys = ProjectKeys(project: project)
+        guard !next.services.isEmpty || !next.secrets.isEmpty else {
+            if view.volumeEntries(ofProject: project).isEmpty { writes = [view.write(nil, keys)] }
+            return
+        }
         defer { record = next }
         guard next.phase != .removing else { return }
         try view.requireProjectSupport()
-        next = ProjectRecord(
-            version: next.version + 1, phase: .removing,
-            services: next.services.map {
+        next = next.successor(
+            .removing,
+            next.services.map {
                 ProjectService(
                     name: $0.name, unit: $0.unit, dependencies: $0.dependencies, change: .remove)
-            }, since: now.nanoseconds, secrets: next.secrets, id: id,
-            volumes: view.volumeEntries(ofProject: project))
-        writes = [view.write(next, ProjectKeys(project: project))]
+            }, id: id, at: now)
+        next.volumes = view.volumeEntries(ofProject: project)
+        next.setPending(ProjectImages(of: project, view).retained)
+        writes = [view.write(next, keys)]
     }
 }

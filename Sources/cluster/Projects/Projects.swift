@@ -55,6 +55,15 @@ extension ProjectRecord {
     /// Whether the controller has work to do.
     package var isActive: Bool { [.deploying, .rollingBack, .removing].contains(phase) }
 
+    /// The record with which the next change begins. It has nothing of this one's outcome.
+    func successor(_ phase: ProjectPhase, _ services: [ProjectService], id: UInt64, at now: Instant)
+        -> ProjectRecord
+    {
+        ProjectRecord(
+            version: version + 1, phase: phase, services: services, since: now.nanoseconds,
+            secrets: secrets, id: id, volumes: volumes, pendingImages: pendingImages)
+    }
+
     /// The phase as `--json` has it.
     package var phaseName: String {
         phase == .rollingBack ? "rolling-back" : phase == .rolledBack ? "rolled-back" : "\(phase)"
@@ -84,6 +93,18 @@ extension ProjectService {
     /// Whether the two are members of one database cluster.
     func isPeer(of other: ProjectService) -> Bool {
         peers.contains(other.name) || other.peers.contains(name)
+    }
+}
+
+extension [ProjectService] {
+    /// The named services and all that they depend on.
+    func closure(of names: [String]) -> Set<String> {
+        let dependencies = Dictionary(map { ($0.name, $0.dependencies) }, uniquingKeysWith: +)
+        var (found, open) = (Set(names), names)
+        while let name = open.popLast() {
+            open += (dependencies[name] ?? []).map(\.service).filter { found.insert($0).inserted }
+        }
+        return found
     }
 }
 

@@ -28,7 +28,7 @@ package struct ServiceSwitch {
         }
         try view.requireProjectSupport()
         let (keys, judge) = (ProjectKeys(project: project), ServiceJudge(view))
-        let selected = action == .start ? record.closure(of: names) : Set(names)
+        let selected = action == .start ? record.services.closure(of: names) : Set(names)
         for (index, service) in record.services.enumerated() {
             record.services[index].change = .ignore
             guard names.isEmpty || selected.contains(service.name),
@@ -41,22 +41,15 @@ package struct ServiceSwitch {
             writes.append(GuardedWrite(key: key, operation: .put(key, texts.encoded)))
         }
         guard !writes.isEmpty else { return }
-        begin(id: id, at: now)
+        record = record.successor(.deploying, record.services, id: id, at: now)
         writes.append(view.write(record, keys))
         try check(action)
-    }
-
-    private mutating func begin(id: UInt64, at now: Instant) {
-        (record.version, record.phase) = (record.version + 1, .deploying)
-        (record.id, record.since) = (id, now.nanoseconds)
-        (record.cause, record.unhealthy, record.log, record.completed) = ("", "", [], [])
-        (record.failedUnit, record.failedMachine, record.isRefused) = ("", "", false)
     }
 
     private func check(_ action: Action) throws(PlanRefusal) {
         // Dependencies from different versions of the file may form a cycle.
         let cyclic = changed.first {
-            record.closure(of: $0.dependencies.map(\.service)).contains($0.name)
+            record.services.closure(of: $0.dependencies.map(\.service)).contains($0.name)
         }
         if let cyclic {
             throw .failed(
@@ -94,17 +87,5 @@ extension ServiceSwitch.Action {
             wanted.restarts += 1
         }
         return wanted
-    }
-}
-
-extension ProjectRecord {
-    /// The services and all that they depend on.
-    fileprivate func closure(of names: [String]) -> Set<String> {
-        var (found, open) = (Set(names), names)
-        while let name = open.popLast() {
-            let needed = services.filter { $0.name == name }.flatMap(\.dependencies)
-            open += needed.map(\.service).filter { found.insert($0).inserted }
-        }
-        return found
     }
 }

@@ -19,7 +19,7 @@ struct ServiceWording {
         let translated = quoted.filter { $0 == name || $0.template == name }.reduce(text) {
             $0.replacing("'\($1)'", with: words(for: $1, of: name))
         }
-        return ServiceWording.shorteningDigests(in: translated)
+        return ServiceImage.shortened(translated)
     }
 
     private func words(for unit: UnitName, of name: UnitName) -> String {
@@ -31,14 +31,5 @@ struct ServiceWording {
         let count = desired?.instanceCount(spec) ?? 0
         guard number <= count else { return "the additional replica \(number)" }
         return count == 1 ? "its container" : "replica \(number)"
-    }
-
-    private static func shorteningDigests(in text: String) -> String {
-        let parts = text.split(separator: "sha256:", omittingEmptySubsequences: false)
-        let rest = parts.dropFirst().map { part in
-            let digits = part.prefix(while: \.isHexDigit)
-            return String(digits.prefix(Limits.digest) + part.dropFirst(digits.count))
-        }
-        return ([String(parts[0])] + rest).joined(separator: "sha256:")
     }
 }

@@ -94,8 +94,20 @@ package struct ServiceImage: Equatable, Sendable {
         name.map { [("Name", $0), ("Config", config.json.line)] } ?? []
     }
 
-    /// Such as "postgres:17@sha256:1a2b3c4d5e6f".
-    package static func shortened(_ reference: String) -> String {
-        String(reference.prefix(reference.prefix { $0 != "@" }.count + "@sha256:".count + 12))
+    /// The text with short digests, such as "postgres:17@sha256:1a2b3c4d5e6f".
+    package static func shortened(_ text: String) -> String {
+        let parts = text.split(separator: "sha256:", omittingEmptySubsequences: false)
+        let rest = parts.dropFirst().map {
+            String($0.prefix(while: \.isHexDigit).prefix(12) + $0.drop(while: \.isHexDigit))
+        }
+        return ([String(parts[0])] + rest).joined(separator: "sha256:")
     }
+}
+
+/// When an image is taken from its registry: Compose's `pull_policy`.
+package enum PullPolicy: Hashable, Sendable {
+    case never
+    case missing
+    case always
+    case every(seconds: UInt64)
 }

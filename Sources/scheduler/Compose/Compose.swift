@@ -29,6 +29,8 @@ package struct ComposeMessage: Hashable, Sendable, CustomStringConvertible {
     /// From 1 on; 0 for the file as a whole.
     package var line: Int
     package var text: String
+    /// The service that a notice is about, if it is about one.
+    package var service: String?
 
     init(_ text: String, at place: Place) {
         let (scalars, half) = (text.unicodeScalars, Limits.message / 2)
@@ -81,8 +83,9 @@ final class Messages {
         if seen.insert(message).inserted { warnings.append(message) }
     }
 
-    func note(_ text: String, at place: Place) {
-        let message = ComposeMessage(text, at: place)
+    func note(_ text: String, at place: Place, about service: String? = nil) {
+        var message = ComposeMessage(text, at: place)
+        message.service = service
         if seen.insert(message).inserted { notices.append(message) }
     }
 }

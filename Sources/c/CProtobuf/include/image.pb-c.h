@@ -95,16 +95,10 @@ struct  Martlet__Image__PushedImage
    */
   size_t n_origins;
   char **origins;
-  /*
-   * Those of the origins that `martlet compose pull` has taken, and that wait for the next
-   * deployment. They keep the image.
-   */
-  size_t n_pending;
-  char **pending;
 };
 #define MARTLET__IMAGE__PUSHED_IMAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__image__pushed_image__descriptor) \
-    , NULL, 0,NULL, 0, 0, 0, 0,NULL, 0,NULL }
+    , NULL, 0,NULL, 0, 0, 0, 0,NULL }
 
 
 /*

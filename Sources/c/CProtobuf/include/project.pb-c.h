@@ -207,10 +207,16 @@ struct  Martlet__Project__ProjectRecord
    * If only `domains` has changed since, the record's mod revision before that; otherwise 0.
    */
   int64_t changed_revision;
+  /*
+   * The images that the next deployment takes for their tags, each as NAME:TAG@DIGEST with the
+   * registry's digest: those of `martlet compose pull` and `run`, and those that ran before `down`.
+   */
+  size_t n_pending_images;
+  char **pending_images;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0 }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL }
 
 
 /*

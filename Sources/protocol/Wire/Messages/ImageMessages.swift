@@ -119,9 +119,6 @@ package struct PushedImage: WireMessage {
     /// That is not the image's digest here, because podman does not keep a registry's compressed
     /// layers.
     package var origins: [String]
-    /// Those of the origins that `martlet compose pull` has taken, and that wait for the next
-    /// deployment. They keep the image.
-    package var pending: [String]
 
     package init() { self.init(index: nil) }
 
@@ -131,8 +128,7 @@ package struct PushedImage: WireMessage {
         pushed: UInt64 = 0,
         isBuild: Bool = false,
         unusedSince: UInt64 = 0,
-        origins: [String] = [],
-        pending: [String] = []
+        origins: [String] = []
     ) {
         self.index = index
         self.platforms = platforms
@@ -140,7 +136,6 @@ package struct PushedImage: WireMessage {
         self.isBuild = isBuild
         self.unusedSince = unusedSince
         self.origins = origins
-        self.pending = pending
     }
 }
 
@@ -168,7 +163,6 @@ extension PushedImage: @unsafe Packed {
         isBuild = unsafe raw.is_build != 0
         unusedSince = unsafe raw.unused_since
         origins = unsafe Array(unpacking: raw.origins, raw.n_origins)
-        pending = unsafe Array(unpacking: raw.pending, raw.n_pending)
     }
 
     package func pack(into raw: inout Martlet__Image__PushedImage, _ arena: MessageArena) {
@@ -180,8 +174,6 @@ extension PushedImage: @unsafe Packed {
         unsafe raw.unused_since = unusedSince
         unsafe raw.n_origins = origins.count
         unsafe raw.origins = arena.copy(origins)
-        unsafe raw.n_pending = pending.count
-        unsafe raw.pending = arena.copy(pending)
     }
 }
 

@@ -311,6 +311,10 @@ package struct ProjectRecord: WireMessage {
     package var domains: [ProjectDomain]
     /// If only `domains` has changed since, the record's mod revision before that; otherwise 0.
     package var changedRevision: Int64
+    /// The images that the next deployment takes for their tags, each as NAME:TAG@DIGEST with the
+    /// registry's digest: those of `martlet compose pull` and `run`, and those that ran before
+    /// `down`.
+    package var pendingImages: [String]
 
     package init() { self.init(version: 0) }
 
@@ -330,7 +334,8 @@ package struct ProjectRecord: WireMessage {
         completed: [String] = [],
         isRefused: Bool = false,
         domains: [ProjectDomain] = [],
-        changedRevision: Int64 = 0
+        changedRevision: Int64 = 0,
+        pendingImages: [String] = []
     ) {
         self.version = version
         self.phase = phase
@@ -348,6 +353,7 @@ package struct ProjectRecord: WireMessage {
         self.isRefused = isRefused
         self.domains = domains
         self.changedRevision = changedRevision
+        self.pendingImages = pendingImages
     }
 }
 
@@ -385,6 +391,7 @@ extension ProjectRecord: @unsafe Packed {
         isRefused = unsafe raw.is_refused != 0
         domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
         changedRevision = unsafe raw.changed_revision
+        pendingImages = unsafe Array(unpacking: raw.pending_images, raw.n_pending_images)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -410,6 +417,8 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.n_domains = domains.count
         unsafe raw.domains = arena.copy(domains)
         unsafe raw.changed_revision = changedRevision
+        unsafe raw.n_pending_images = pendingImages.count
+        unsafe raw.pending_images = arena.copy(pendingImages)
     }
 }
 

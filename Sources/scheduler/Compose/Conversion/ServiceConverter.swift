@@ -91,7 +91,9 @@ final class ServiceConverter {
 
     func fail(_ text: String, at place: Place) -> ComposeError { place.error(about(text)) }
     func warn(_ text: String, _ node: Node) { context.messages.warn(about(text), at: node.place) }
-    func note(_ text: String, _ node: Node) { context.messages.note(about(text), at: node.place) }
+    func note(_ text: String, _ node: Node) {
+        context.messages.note(about(text), at: node.place, about: service.name)
+    }
 
     /// Warns about each of these keys that `parent` has.
     func ignore(_ keys: [String], of parent: Node?, _ reason: String) {
