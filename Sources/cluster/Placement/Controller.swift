@@ -102,6 +102,8 @@ package struct Controller: Equatable, Sendable {
     /// Those whose runs the next plan looks at.
     var revisedServices: [String] = []
     var exits: [ReportedExit] = []
+    /// "MACHINE/UNIT" for each unit whose image is being pulled.
+    private(set) var pulls: Set<String> = []
     /// Why a unit has used up its retries on a machine ("MACHINE/UNIT"), while that is reported.
     var failures: [String: Failure] = [:]
     /// The last of those reasons for each unit, until it is up somewhere.
@@ -185,8 +187,13 @@ package struct Controller: Equatable, Sendable {
 
     package mutating func heard(
         _ unit: UnitName, on machine: String, _ condition: Placement.Condition?, version: UInt64,
-        reason: String = "", exit: ProcessExit? = nil
+        reason: String = "", exit: ProcessExit? = nil, isPulling: Bool = false
     ) {
+        if isPulling {
+            pulls.insert("\(machine)/\(unit)")
+        } else if !pulls.isEmpty {
+            pulls.remove("\(machine)/\(unit)")
+        }
         if condition == .hopeless, !reason.isEmpty {
             let kept = String(reason.unicodeScalars.prefix(Limits.reasonLength))
             let failure = Failure(

@@ -281,7 +281,8 @@ extension Controller {
             $0.condition == .up && $0.assigned?.revision == revision
                 && $0.version == active.edition.version
         }
-        return isGood ? .good : .coming
+        guard !isGood else { return .good }
+        return assignments.contains { pulls.contains("\($0.machine)/\(unit)") } ? .pulling : .coming
     }
 
     private mutating func change(

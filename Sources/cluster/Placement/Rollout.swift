@@ -23,15 +23,27 @@ package struct Rollout: Equatable, Sendable {
     package enum InstanceState: Equatable, Sendable {
         /// Starting, or unhealthy.
         case coming
+        case pulling
         case good
         case failed(String)
         /// No longer part of the update: it has ended, its machine is lost, or it is not desired.
         case gone
     }
 
+    private enum Pull { case none, running, over }
+
     private struct Open: Equatable {
         var name: String
         var timer: ReadinessTimer
+        /// Only the first pull is excused, because one that fails is repeated for ever.
+        var pull = Pull.none
+
+        mutating func observeStart(isPulling: Bool, at now: Instant) {
+            if pull == .none, isPulling { pull = .running }
+            if pull == .running { timer.noteProgress(at: now) }
+            if pull == .running, !isPulling { pull = .over }
+            timer.observe(.starting, at: now)
+        }
     }
 
     package let policy: UpdatePolicy
@@ -99,7 +111,8 @@ package struct Rollout: Equatable, Sendable {
             var instance = instance
             switch state(instance.name) {
             case nil: break
-            case .coming: instance.timer.observe(.starting, at: now)
+            case .coming: instance.observeStart(isPulling: false, at: now)
+            case .pulling: instance.observeStart(isPulling: true, at: now)
             case .good: instance.timer.observe(.ready, at: now)
             case .gone: return nil
             case .failed(let why):

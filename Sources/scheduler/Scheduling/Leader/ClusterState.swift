@@ -130,7 +130,8 @@ struct ClusterState {
         guard let unit = UnitName(exactly: name) else { return }
         controller.heard(
             unit, on: machine, report?.condition, version: report?.version ?? 0,
-            reason: report?.cause ?? "", exit: report?.exit)
+            reason: report?.cause ?? "", exit: report?.exit,
+            isPulling: report?.pulling.isEmpty == false)
     }
 
     private mutating func setUnit(
