@@ -18,7 +18,7 @@ import Testing
         func pause(_ success: Bool, took: UInt64 = 0, age: UInt64) -> Instant.Span {
             health.record(success: success, took: .seconds(took), age: .seconds(age))
         }
-        #expect(pause(false, age: 0) == .milliseconds(200))
+        #expect(pause(false, age: 0) == .milliseconds(100))
         #expect(pause(false, age: 10) == .milliseconds(500))
         #expect(pause(false, took: 2, age: 359) == .seconds(2))
         #expect(pause(false, age: 360) == .seconds(30))

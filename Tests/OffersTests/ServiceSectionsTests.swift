@@ -52,7 +52,7 @@ import Wire
             return services.takeChanges().last?.instance?.condition
         }
         for _ in 0..<50 { #expect(try probe("no") != .failing) }
-        #expect(services.nextDue.since(now) <= .milliseconds(220))
+        #expect(services.nextDue.since(now) <= .milliseconds(110))
         #expect(try [probe(nil), probe("no"), probe(nil)] == [.healthy, .failing, .healthy])
     }
 

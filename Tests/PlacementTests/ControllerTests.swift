@@ -200,11 +200,15 @@ struct ControllerHarness {
         return town
     }
 
-    @Test(arguments: [(3, [1, 2, 3], 2), (2, [3, 1, 2], 6)] as [(Int, [Int], UInt64)])
-    func aQuickUpdateOfManyAddsNoInstanceAndWatchesTheFirst(
-        count: Int, order: [Int], seconds: UInt64
+    @Test(
+        arguments: [
+            ("quick", 3, [1, 2, 3], 2), ("quick", 2, [3, 1, 2], 6),
+            ("quick-surge", 3, [4, 1, 2, 3], 2),
+        ] as [(String, Int, [Int], UInt64)])
+    func aQuickUpdateOfManyWatchesOnlyTheFirst(
+        pace: String, count: Int, order: [Int], seconds: UInt64
     ) throws {
-        let options = "Count=\(count)\nUpdate=surge=1\n[X-Update]\nPace=quick"
+        let options = "Count=\(count)\nUpdate=surge=1\n[X-Update]\nPace=\(pace)"
         var town = try town(options)
         let began = town.now
         try town.want("w@.service", "v2", options)
@@ -213,6 +217,24 @@ struct ControllerHarness {
         }
         #expect(town.starts == order.map { "w@\($0) v2" })
         #expect(town.now.since(began) == .seconds(seconds))
+    }
+
+    @Test func theDeadlineBeginsAfterTheFirstPull() throws {
+        var town = try town("Count=1")
+        town.isSlow = true
+        try town.want("w@.service", "v2", "Count=1")
+        try town.settle()
+        let machine = String(try #require(town.work.first).key.prefix { $0 != "/" })
+        for (isPulling, seconds, phase) in [
+            (true, 1_000, .spreading), (false, 299, .spreading), (true, 1, .stopped),
+        ] as [(Bool, UInt64, RolloutStatus.Phase)] {
+            town.controller.heard(
+                try UnitName("w@1.service"), on: machine, .down, version: 0, isPulling: isPulling)
+            try town.turn()
+            town.now = town.now + .seconds(seconds)
+            try town.turn()
+            #expect(town.rollouts["w@.service"]?.phase == phase)
+        }
     }
 
     @Test func instancesGetTheirTextOneAfterTheOther() throws {

@@ -29,6 +29,17 @@ private let job = "[X-Martlet]\nJob=yes"
         #expect(cluster.events == ["1 put shop:db.service", "\(delay + 1) put shop:web.service"])
     }
 
+    @Test func aNewDependencyHasStartedOnceItsNameTakesConnections() throws {
+        var cluster = T()
+        try cluster.up([T.service("web", after: ["db": .serviceStarted]), T.service("db", "ok 9")])
+        cluster.run(seconds: 3)
+        let instance = Instance(
+            service: "db", machine: "m1", unit: "shop:db.service", condition: .healthy)
+        cluster.put(SystemKeys.services + "db/m1/shop:db.service/0".utf8, instance.encoded)
+        #expect(cluster.settle() == .succeeded)
+        #expect(cluster.events == ["1 put shop:db.service", "4 put shop:web.service"])
+    }
+
     @Test func onlyWhatHasChangedIsWritten() throws {
         var cluster = T()
         try cluster.deploy(shop)

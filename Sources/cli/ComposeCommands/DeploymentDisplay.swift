@@ -46,6 +46,11 @@ final class DeploymentDisplay {
         if session.terminal.canRedraw, !lines.isEmpty { return draw() }
         guard session.loop.now.since(lastLine) >= DeploymentDisplay.silence else { return }
         print(open ?? "waiting for the leading scheduler")
+        if let slow = lines.first(where: { $0.state == "starting" }),
+            printed.insert(["logs"]).inserted
+        {
+            print("for its output, run 'martlet compose logs \(slow.service)'")
+        }
     }
 
     /// If the screen is too small for all, the services that are done give way.

@@ -255,7 +255,10 @@ struct Deployment {
             else { return true }
             guard let timer = timers[service.unit] else { return false }
             switch dependency.condition {
-            case .serviceStarted: return timer.hasStarted(at: now)
+            case .serviceStarted:
+                return timer.hasStarted(at: now)
+                    || service.change == .add && timer.status.state == .started
+                        && judge.isServing(service)
             case .serviceCompleted: return timer.status.state == .completed
             case .serviceHealthy, .unrecognized: return timer.status.isReady
             }

@@ -130,6 +130,17 @@ struct ServiceJudge {
         return status
     }
 
+    /// Whether its name takes connections. Without a check, that is before it counts as healthy.
+    func isServing(_ service: ProjectService) -> Bool {
+        view.runningInstances(of: service).contains { place in
+            let unit = place.unit.description
+            let own = view.instances.filter {
+                $0.key.unit == unit && $0.key.machine == place.machine
+            }
+            return !own.isEmpty && own.values.allSatisfy { $0.condition == .healthy }
+        }
+    }
+
     /// Of two copies the better counts, because the other may be the trial of a bad release.
     private func restarts(of unit: String, _ desired: UnitWish, _ spec: UnitSpec) -> UInt64 {
         let reports = view.currentLocations(unit).compactMap(\.report).filter {

@@ -18,7 +18,7 @@ package struct ContainerHealth: Equatable, Sendable {
     private static let startPause = Instant.Span.milliseconds(500)
     /// Most containers are ready within their first seconds.
     private static let early = (
-        age: Instant.Span.seconds(10), pause: Instant.Span.milliseconds(200)
+        age: Instant.Span.seconds(10), pause: Instant.Span.milliseconds(100)
     )
     /// For how long after its start period a container that has not passed is still checked often.
     private static let startAllowance = Instant.Span.seconds(300)

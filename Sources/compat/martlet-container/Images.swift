@@ -17,15 +17,16 @@ enum Images {
 
     /// Prints the digest if the image came from its registry. A local copy serves when that fails.
     static func pull(_ image: String) throws(Failure) {
-        guard try fetch(image, mayUseCopy: true), ImageReference(image).digest == nil else {
+        guard try fetch(image, Podman.inspect("image", image), mayUseCopy: true),
+            ImageReference(image).digest == nil
+        else {
             return
         }
         ThisProcess.print(try Podman.inspect("image", image)?["Digest"]?.text ?? "")
     }
 
-    /// Returns whether the image came from its registry.
-    static func fetch(_ image: String, mayUseCopy: Bool) throws(Failure) -> Bool {
-        let local = try Podman.inspect("image", image)
+    /// Returns whether the image came from its registry. `local` is the inspection of podman's copy.
+    static func fetch(_ image: String, _ local: JSON?, mayUseCopy: Bool) throws(Failure) -> Bool {
         if local != nil, ImageReference(image).digest != nil || isOwn(image, local) { return false }
         // A failure here must not hide the pull's own.
         try? collect(isForced: false)

@@ -12,7 +12,7 @@ package enum Limits {
     /// How long it takes at most until everybody has heard that a service leaves: nobody comes any more.
     package static let notice = Instant.Span.milliseconds(500)
     /// Between two readings of a container's health, once it has started and while it starts.
-    static let containerIntervals = (Instant.Span.seconds(1), Instant.Span.milliseconds(200))
+    static let containerIntervals = (Instant.Span.seconds(1), Instant.Span.milliseconds(100))
     /// How long callers may take to leave.
     package static let drain = Instant.Span.seconds(10)
     /// Bytes of a unit's file with its drop-ins; what is longer offers nothing.

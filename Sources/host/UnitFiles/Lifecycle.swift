@@ -46,11 +46,13 @@ extension UnitSpec {
     }
 
     /// How many instances an update runs in addition to `count`.
-    package var surplus: Int { lifecycle.surges && !updatesQuickly ? update.surge : 0 }
+    package var surplus: Int {
+        lifecycle.surges && !(updatesQuickly && lifecycleOptions.pace == .quick) ? update.surge : 0
+    }
 
-    /// Whether `Pace=quick` applies, which needs most instances to stay up at any time.
+    /// Whether a quick `Pace=` applies, which needs most instances to stay up at any time.
     package var updatesQuickly: Bool {
-        lifecycleOptions.pace == .quick && count ?? 1 > 2 * update.parallel
+        lifecycleOptions.pace != .careful && count ?? 1 > 2 * update.parallel
     }
 
     /// The file says that instances may overlap, and runs them all beside a volume that they share.

@@ -10,7 +10,10 @@ package struct LifecycleOptions: Equatable, Sendable {
         case replicas
     }
 
-    package enum Pace: String, CaseIterable, Sendable { case careful, quick }
+    package enum Pace: String, CaseIterable, Sendable {
+        case careful, quick
+        case quickSurge = "quick-surge"
+    }
 
     package static let section = "X-Lifecycle"
     package static let updateSection = "X-Update"

@@ -38,10 +38,10 @@ package struct SchedulingOption: Sendable {
         name: "Pace", section: LifecycleOptions.updateSection,
         meaning: """
             Shorten the rolling updates of a template that has more than twice as many instances \
-            as 'parallel' in Update=. They then run no 'surge' instances, and wait for the \
-            duration 'healthy' only until one instance has passed.
+            as 'parallel' in Update=. They then wait for the duration 'healthy' only until one \
+            instance has passed. With 'quick', they also run no 'surge' instances.
             """,
-        values: "careful or quick", defaultValue: "careful", example: "quick")
+        values: "careful, quick or quick-surge", defaultValue: "careful", example: "quick")
 
     private static let lifecycle = [
         SchedulingOption(

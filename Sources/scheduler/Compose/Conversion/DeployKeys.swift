@@ -189,10 +189,12 @@ extension ServiceConverter {
         }
         remedy = second.remedy(order: order, replicas: service.replicas)
         let watch = try ["delay", "monitor"].compactMap { try config?[$0]?.milliseconds() }.max()
-        if isTemplate, !service.isJob, order == nil, watch == nil,
+        if isTemplate, !service.isJob, watch == nil,
             service.options.value("Update") == nil
         {
-            add(LifecycleOptions.updateSection, "Pace", "quick", node)
+            add(
+                LifecycleOptions.updateSection, "Pace",
+                order == "start-first" ? "quick-surge" : "quick", node)
         }
         // A check has proved more than a second of running would.
         let isChecked = unit.lines.contains { ["Check=tcp", "Check=container"].contains($0.text) }
