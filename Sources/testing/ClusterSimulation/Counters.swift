@@ -31,6 +31,8 @@ extension ClusterSimulation {
         package var rollbacks = 0
         /// The runs of a migration or a one-off that came to their end.
         package var endings = 0
+        /// The commands of `martlet compose run` that were started.
+        package var commands = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -43,7 +45,7 @@ extension ClusterSimulation {
                 \Counters.leaderTerms, \.plans, \.assignments, \.releases, \.starts, \.stops,
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
-                \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings,
+                \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings, \.commands,
                 \.handoverFaults, \.removals, \.losses, \.suggestedCommands,
             ] {
                 left[keyPath: part] += right[keyPath: part]

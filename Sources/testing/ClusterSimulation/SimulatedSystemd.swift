@@ -1,5 +1,6 @@
 import Base
 import Placement
+import Records
 import Scheduling
 import Simulation
 import Wire
@@ -140,6 +141,8 @@ final class SimulatedSystemd {
         units[name]!.running = text
         executed[name, default: []].insert(Hash64.of(Array(text.utf8)))
         set(name, "activating", "start")
+        // Its supervisor waits for a client of `SimulatedRuns`.
+        if world.application != nil, OneOff.isName(name) { return }
         if let container = world.application?.container(text, of: name) {
             return run(container, as: name)
         }
@@ -236,6 +239,11 @@ final class SimulatedSystemd {
                 later(name, end.after) { [self] in exit(container, as: name, fails: end.fails) }
             }
         }
+    }
+
+    func finishOneOff(_ name: String) {
+        set(name, "inactive", "dead")
+        finishJob(name, nil)
     }
 
     private func exit(_ container: Container, as name: String, fails: Bool) {

@@ -149,7 +149,7 @@ extension ClusterSimulation.Counters {
             return
                 "\(events) events, \(faults) faults, \(restores) restores, \(userActions) orders, "
                 + "\(deployments) deployments, \(rollouts) rollouts, \(rollbacks) rollbacks, "
-                + "\(data), \(endings) runs to an end"
+                + "\(data), \(endings) runs to an end, \(commands) one-off commands"
         }
         return "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "
             + "\(userActions) spec changes, \(leaderTerms) leaders elected, \(plans) plans, "

@@ -33,6 +33,7 @@ final class ApplicationHost {
         (self.node, self.trial) = (node, trial)
         (node.record.runsRollouts, node.record.runsProjects) = (true, true)
         (node.record.hasNetwork, node.record.keepsImages) = (true, true)
+        node.record.takesContainerCalls = true
     }
 
     var hasStore: Bool { node.isConnected && world.store.unavailableSince == nil }

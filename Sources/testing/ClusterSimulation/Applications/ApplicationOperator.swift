@@ -22,6 +22,10 @@ enum OperatorAction: CaseIterable {
     case pause
     /// The images that are marked as unused become old enough to be collected.
     case collect
+    /// These verbs of `compose`, for one service. What is stopped is started again later.
+    case run, stop, restart
+    /// The tag of the database's image moves, and half of the time it is pulled.
+    case pull
 }
 
 /// Gives orders through the plans that the commands use, without waiting for earlier ones to end.
@@ -30,6 +34,8 @@ final class ApplicationOperator {
     private var generator: SeededGenerator
     /// The ID of the last deployment of the whole file.
     private var deployment: UInt64?
+    /// The service that the last change has stopped, started or restarted; nil after an `up`.
+    private(set) var switched: Role?
     private var rolledOut: Set<RolloutKind> = []
     private var resumedHalts = 0
 
@@ -93,14 +99,28 @@ final class ApplicationOperator {
         case .source: trial.updates.offered = 2
         case .pause: control(.pause, generator.pick(RolloutKind.allCases))
         case .collect: ageImages()
+        case .run:
+            trial.runs.begin(
+                trial.project.roles.contains(.db) && !generator.once(in: 4) ? .db : .web)
+        case .stop: perform(.stop, of: generator.pick(trial.project.servers))
+        case .restart: perform(.restart, of: generator.pick(trial.project.servers))
+        case .pull:
+            trial.registry.moveTag()
+            if generator.coin() { trial.registry.pull() }
         }
     }
 
-    /// Ends some drains and pauses. A halted rollout gets one more try after the faults.
+    /// Ends some drains, stops and pauses. A halted rollout gets one more try after the faults.
     private func resume() {
         for name in trial.view.marks.keys.sorted() where world.isHealed || generator.once(in: 3) {
             world.note("user: uncordon \(name)")
             world.commit([.delete(SystemKeys.machineMarks + name.utf8)])
+        }
+        for role in trial.project.servers
+        where trial.isStopped(role)
+            && (world.isHealed ? !trial.staysStopped(role) : generator.once(in: 3))
+        {
+            perform(.start, of: role)
         }
         for kind in RolloutKind.allCases {
             guard let rollout = trial.view.active(kind), willResume(rollout) else { continue }
@@ -143,20 +163,36 @@ final class ApplicationOperator {
         up(naming: action == .rerun ? trial.project.current[.seed] : nil)
     }
 
+    private func perform(_ action: ServiceSwitch.Action, of role: Role) {
+        guard
+            let plan = try? ServiceSwitch(
+                action, [role.rawValue], of: DrawnProject.name, trial.view, id: generator.next(),
+                at: world.wall), !plan.writes.isEmpty
+        else { return }
+        world.note("user: \(action) '\(role)'")
+        (deployment, switched) = (isFileDeployed ? plan.record.id : nil, role)
+        world.commit(plan.writes.compactMap(\.operation))
+    }
+
     private func up(naming named: Build? = nil) {
+        guard !trial.view.machines.isEmpty else {
+            deployment = nil
+            return
+        }
+        trial.registry.resolve()
         let builds = trial.project.roles.compactMap { trial.project.current[$0] }
         world.note(
             "user: up "
                 + builds.map { "\($0.role) \($0.number)\($0.defect.map { " (\($0))" } ?? "")" }
                 .joined(separator: ", "))
-        push(builds)
+        push(builds.filter { $0.role != .db })
         var request = trial.project.request(with: trial.bug)
         if let named {
             request.named = [named.role.rawValue]
             request.select(request.named)
         }
         let wasDeployed = isFileDeployed
-        deployment = nil
+        (deployment, switched) = (nil, nil)
         guard
             let plan = try? DeploymentPlan(
                 request, trial.view, id: generator.next(), at: world.wall)
@@ -167,7 +203,7 @@ final class ApplicationOperator {
     }
 
     /// The members keep all blobs.
-    private func push(_ builds: [Build]) {
+    func push(_ builds: [Build]) {
         let inventory = BlobInventory(blobs: trial.project.builds.flatMap(\.blob)).encoded
         let images = builds.map { build -> Wire::Operation in
             let platform = ImagePlatform(manifest: ImageBlob(sha256: build.blob, size: 1))

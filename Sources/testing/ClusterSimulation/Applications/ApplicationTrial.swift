@@ -18,6 +18,8 @@ final class ApplicationTrial {
     private(set) var hosts: [ApplicationHost] = []
     private(set) lazy var user = ApplicationOperator(self)
     private(set) lazy var updates = SimulatedUpdates(self)
+    private(set) lazy var registry = SimulatedRegistry(self)
+    private(set) lazy var runs = SimulatedRuns(self)
     private(set) lazy var starts = StartChecks(self)
     private(set) lazy var outcomes = OutcomeChecks(self)
     /// When the store, the leader or any machine was last out of touch.
@@ -31,6 +33,7 @@ final class ApplicationTrial {
         var sharing = SeededGenerator(seed: options.seed, name: "cluster.sharing")
         project = DrawnProject(
             machines: world.nodes.count, sharesData: sharing.once(in: 5), &generator)
+        if sharing.once(in: 3) { project.peers = [.cache, .clock] }
         view.volumes = []
         hosts = world.nodes.map { ApplicationHost($0, self) }
     }
@@ -54,6 +57,19 @@ final class ApplicationTrial {
     /// For so long, every machine could hear the leader and report to it.
     var calm: Instant.Span { world.now.since(lastDisturbance) }
 
+    /// Whether the store says that the operator has stopped the service.
+    func isStopped(_ role: Role) -> Bool {
+        let service = view.projects[DrawnProject.name]?.services.first { $0.name == role.rawValue }
+        return service.flatMap { view.desiredStates[$0.unit] }?.target == .loaded
+    }
+
+    /// Whether the operator leaves it stopped, because a release or a cloud-config would fail its start.
+    func staysStopped(_ role: Role) -> Bool {
+        let needed: [Role] = role == .web ? [.web, .db] : [role]
+        return isStopped(role)
+            && hosts.contains { host in needed.contains { host.defect(of: $0) != nil } }
+    }
+
     func container(_ text: String, of unit: String) -> Container {
         if let known = containers[text] { return known }
         containers[text] = Container(text, of: world.unitName(unit), among: project.builds)
@@ -70,6 +86,7 @@ final class ApplicationTrial {
         {
             world.commit([.put(rollout.kind.key, rollout.encoded)])
         }
+        runs.tick()
         starts.tick()
         outcomes.tick()
         world.after(.seconds(1)) { [unowned self] in tick() }

@@ -3,6 +3,7 @@ import ClusterModel
 import Compose
 import Projects
 import Simulation
+import UnitFiles
 import Wire
 
 /// A service of the drawn project. The raw value is its name.
@@ -26,6 +27,9 @@ struct Build: Hashable {
     var blob: [UInt8] { [UInt8](repeating: number, count: 32) }
     var reference: String { "\(role.rawValue)@sha256:\(Hex.text(blob))" }
     var key: ImageKey { ImageKey(.image, reference, in: DrawnProject.name) }
+    var image: ServiceImage {
+        ServiceImage(role.rawValue, reference: reference, config: ImageConfig(volumes: []))
+    }
 }
 
 /// The Compose file of a run, and what it means to the user who wrote it.
@@ -46,7 +50,9 @@ struct DrawnProject {
     private let cacheStartsFirst: Bool
     /// All that were ever made, and those that the file names now.
     private(set) var builds: [Build] = []
-    private(set) var current: [Role: Build] = [:]
+    var current: [Role: Build] = [:]
+    /// These are deployed as the members of a database cluster, although they have no data here.
+    var peers: [Role] = []
 
     init(machines: Int, sharesData: Bool, _ generator: inout SeededGenerator) {
         roles = Role.allCases.filter { $0 == .web || !generator.once(in: 5) }
@@ -71,16 +77,22 @@ struct DrawnProject {
     }
 
     mutating func rebuild(_ role: Role, defect: Defect? = nil) {
-        guard roles.contains(role), let number = UInt8(exactly: builds.count) else { return }
+        if let build = makeBuild(role, defect: defect) { current[role] = build }
+    }
+
+    mutating func makeBuild(_ role: Role, defect: Defect? = nil) -> Build? {
+        guard roles.contains(role), let number = UInt8(exactly: builds.count) else { return nil }
         builds.append(Build(role: role, number: number, defect: defect))
-        current[role] = builds.last
+        return builds.last
     }
 
     // MARK: The file
 
     var text: String {
         let services = roles.map { role in
-            let keys = ["image: '\(current[role]!.reference)'"] + keys(of: role)
+            let keys =
+                ["image: '\(role == .db ? role.rawValue : current[role]!.reference)'"]
+                + keys(of: role)
             return "  \(role.rawValue): {\(keys.joined(separator: ", "))}\n"
         }
         return "name: \(Self.name)\nservices:\n\(services.joined())"
@@ -112,8 +124,11 @@ struct DrawnProject {
         return "depends_on: {\(entries.joined(separator: ", "))}"
     }
 
-    /// What `martlet compose up` asks for.
-    func request(with bug: ApplicationBug?) -> DeploymentRequest {
+    private var inputs: ComposeConversion.Inputs {
+        ComposeConversion.Inputs(images: current[.db].map { [Role.db.rawValue: $0.image] } ?? [:])
+    }
+
+    private func load() -> ComposeProject {
         let bytes = Array(text.utf8)
         let workstation = Workstation(
             directory: "/shop", environment: [:],
@@ -122,15 +137,30 @@ struct DrawnProject {
                     ? .file(size: bytes.count, isExecutable: false) : .missing
             },
             read: { _, _ in .success(bytes) }, names: { _ in .success([]) })
-        let units = try! ComposeProject.load(ComposeRequest(), from: workstation).convert().units
-        let services = units.map { unit in
-            DeploymentRequest.Service(
+        return try! ComposeProject.load(ComposeRequest(), from: workstation)
+    }
+
+    /// What `martlet compose run` asks for.
+    func oneOff(_ role: Role) -> DeploymentRequest.Service {
+        let unit = try! load().convert(ComposeRun(role.rawValue), inputs)
+        return DeploymentRequest.Service(unit.service, unit: unit.name, text: unit.text)
+    }
+
+    /// What `martlet compose up` asks for.
+    func request(with bug: ApplicationBug?) -> DeploymentRequest {
+        let members = peers.map(\.rawValue)
+        let services = try! load().convert(inputs).units.map { unit in
+            var service = DeploymentRequest.Service(
                 unit.service, unit: unit.name, text: bug?.corrupt(unit.text) ?? unit.text,
                 dependencies: unit.dependencies.map {
                     ServiceDependency(
                         service: $0.service,
                         condition: $0.condition == .completed ? .serviceCompleted : .serviceHealthy)
                 })
+            if members.contains(unit.service) {
+                service.peers = members.filter { $0 != unit.service }
+            }
+            return service
         }
         return DeploymentRequest(Self.name, services)
     }

@@ -12,6 +12,8 @@ import Wire
 final class OutcomeChecks {
     private unowned let trial: ApplicationTrial
     private var working: [Role] = []
+    /// The images that have ever worked.
+    private var proven: Set<Build> = []
     private var lastWorked: [Role: Moment] = [:]
     /// When the deployment and the rollouts that are under way began.
     private var deployment: (id: UInt64, start: Moment)?
@@ -20,6 +22,8 @@ final class OutcomeChecks {
     private var networkRevision: Int64 = 0
     /// The reasons with which rollouts have halted, and which the operator has accepted.
     private var halts: [RolloutKind: Set<String>] = [:]
+    /// The services that could not judge a rollout, because the operator had stopped them.
+    private var unjudged: [RolloutKind: Set<Role>] = [:]
 
     private var world: World { trial.world }
     private var project: ProjectRecord? { trial.view.projects[DrawnProject.name] }
@@ -31,9 +35,17 @@ final class OutcomeChecks {
     func tick() {
         working = []
         for host in trial.hosts {
-            for copy in host.copies where copy.works { working.append(copy.role) }
+            for copy in host.copies where copy.works {
+                working.append(copy.role)
+                proven.insert(copy.container.build)
+            }
         }
-        for role in working { lastWorked[role] = world.now }
+        let stopped = trial.project.servers.filter(trial.isStopped)
+        for role in working + stopped { lastWorked[role] = world.now }
+        for kind in RolloutKind.allCases where rollouts[kind] != nil {
+            unjudged[kind, default: []].formUnion(
+                stopped + (stopped.contains(.db) && trial.project.webNeedsDatabase ? [.web] : []))
+        }
         for breakage in trial.updates.breakages { checkJudged(breakage) }
         if world.clock % Limits.healthPoll == 0 { trial.project.servers.forEach(checkHealth) }
     }
@@ -56,8 +68,8 @@ final class OutcomeChecks {
         min(trial.calm, world.now.since(lastWorked[role] ?? world.now))
     }
 
-    private func checkSuccess(of operation: String, since start: Moment) {
-        for role in trial.project.servers
+    private func checkSuccess(of operation: String, since start: Moment, only: Role? = nil) {
+        for role in only.map({ [$0] }) ?? trial.project.servers
         where outage(of: role) > Limits.evident && lastWorked[role]! >= start {
             world.fail("\(operation) is complete, and '\(role)' no longer works")
         }
@@ -65,14 +77,28 @@ final class OutcomeChecks {
 
     private func followDeployment() {
         guard let project else { return }
+        checkPeers(project)
         if project.isActive, deployment?.id != project.id { deployment = (project.id, world.now) }
         guard !project.isActive, let start = deployment.take()?.start else { return }
         world.count(project.phase == .deployed ? \.deployments : \.rollbacks)
         guard trial.user.isFileDeployed, project.unhealthy.isEmpty else { return }
-        checkSuccess(of: "the deployment", since: start)
+        checkSuccess(of: "the deployment", since: start, only: trial.user.switched)
         for role in trial.project.roles where trial.project.current[role]?.defect != nil {
             world.fail("the deployment is complete with a bad image of '\(role)'")
         }
+    }
+
+    /// The second member is updated only when the first has run with its new file.
+    private func checkPeers(_ project: ProjectRecord) {
+        let updated = project.services.filter {
+            !$0.peers.isEmpty && $0.change == .update && $0.step == .applied && !$0.wasFailing
+        }
+        guard project.phase == .deploying, updated.count > 1 else { return }
+        let hasRun = updated.contains { service in
+            let text = trial.view.projectUnits[service.unit]?.wanted?.text ?? ""
+            return proven.contains(trial.container(text, of: service.unit).build)
+        }
+        if !hasRun { world.fail("the members of a cluster are updated at the same time") }
     }
 
     private func follow(_ kind: RolloutKind) {
@@ -97,7 +123,9 @@ final class OutcomeChecks {
         let isAccepted =
             trial.updates.breakages.count { $0.victim == breakage.victim } > 1
             && halts[breakage.change]?.contains { $0.contains(unit) } == true
-        guard !isAccepted else { return }
+        guard !isAccepted, unjudged[breakage.change]?.contains(breakage.victim) != true else {
+            return
+        }
         world.fail("all machines keep the \(breakage.change) that breaks '\(breakage.victim)'")
     }
 
@@ -147,7 +175,7 @@ final class OutcomeChecks {
         }) {
             return "a volume is still \(open.activity)"
         }
-        return trial.hosts.lazy.compactMap(divergence).first
+        return trial.hosts.lazy.compactMap(divergence).first ?? trial.runs.divergence
             ?? trial.project.roles.lazy.compactMap(divergence).first
             ?? (trial.view.ingress.domains[DrawnProject.domain] == nil
                 ? "the domain is not served" : nil)
@@ -177,6 +205,7 @@ final class OutcomeChecks {
         guard !role.ends else {
             return copies.isEmpty || trial.bug == .forgottenEnds ? nil : "'\(role)' does not end"
         }
+        guard !trial.staysStopped(role) else { return nil }
         // `checkJudged` limits where a bad change may stay, and `checkHealth` requires the reason.
         let needed: [Role] = role == .web && trial.project.webNeedsDatabase ? [.web, .db] : [role]
         if trial.hosts.contains(where: { host in needed.contains { host.defect(of: $0) != nil } }),

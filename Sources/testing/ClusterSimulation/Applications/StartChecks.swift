@@ -25,6 +25,8 @@ final class StartChecks {
     private var endings: [Ending] = []
     private var reruns: [Build] = []
     private var stranded: [Stranded] = []
+    /// Since when the operator has had each service stopped.
+    private var stops: [Role: Moment] = [:]
 
     private var world: World { trial.world }
 
@@ -32,6 +34,11 @@ final class StartChecks {
 
     func willRun(_ build: Build, as unit: String, on host: ApplicationHost) {
         if trial.project.isSingleton(build.role) { checkAlone(build.role, as: unit, on: host) }
+        if let since = stops[build.role], min(world.now.since(since), trial.calm) > Limits.reaction,
+            trial.isStopped(build.role)
+        {
+            world.fail("'\(unit)' starts on \(host.node.name), although it is stopped")
+        }
         if build.role.ends { checkFirstRun(of: build, as: unit, on: host) }
         if build.role == .web, trial.project.webSharesData, host.node.disk.current == nil {
             world.fail("'\(unit)' starts on \(host.node.name) without the volume that it shares")
@@ -45,6 +52,9 @@ final class StartChecks {
     }
 
     func tick() {
+        for role in trial.project.servers {
+            stops[role] = trial.isStopped(role) ? stops[role] ?? world.now : nil
+        }
         for index in stranded.indices where !stranded[index].host.isInTouch {
             stranded[index].lastOutOfTouch = world.now
         }

@@ -34,7 +34,8 @@ final class SimulatedDatabase {
 
     /// The unit of systemd that reads the ledger fails, and with it the start.
     func isRefused(_ name: String, on node: Node) -> Bool {
-        name == unit && node.ledger.obstacle(to: [volume]) != nil
+        (name == unit || name.hasPrefix("\(world.unitName(unit).stem).run-"))
+            && node.ledger.obstacle(to: [volume]) != nil
     }
 
     // MARK: Writes

@@ -83,6 +83,7 @@ final class VolumeHost {
 
     private func send(_ content: Int?, _ task: VolumeTask) -> String? {
         guard content != nil || !task.mustExist else { return "the volume does not exist" }
+        if task.action == .sendStopped { world.application?.runs.willSendLastPass(from: node) }
         let peer = world.node(task.peer)
         guard node.reaches(peer),
             peer.daemon?.volumes?.worker.receiver(named: task.peerTask)?.secret == task.secret,
