@@ -93,6 +93,9 @@ def test_only_a_change_of_an_input_runs_the_builder():
     assert up() == []
     write("app/code", "2")
     assert up() == ["build", "push", "a", "b", "c"]
+    write("app/code", "3")
+    compose("build")
+    assert up("--no-build") == ["a", "b", "c"]
     make_base("second")
     assert up() == ["build", "push", "a", "b", "c"]
 
