@@ -11,6 +11,7 @@ import Testing
             "--json compose --host h --profile=x up -fa",
             "--json compose --host h up --profile=x --file=a"
         ),
+        ("compose -f a rm -fs web", "compose rm --file a -fs web"),
         ("compose -f a logs -f web", "compose logs --file a -f web"),
         ("compose exec -f a web rm -f b", "compose exec --file a web -- rm -f b"),
         ("compose --progress plain up web", "compose up --progress plain web"),

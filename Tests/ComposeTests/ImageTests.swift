@@ -19,6 +19,18 @@ import UnitFiles
             web: keys, "volumes: {data: }", inputs: .init(images: ["web": image], volumes: volumes))
     }
 
+    @Test(arguments: ["image: etcd", "build: ."])
+    func membersMayHaveTheirDataInTheImagesVolume(origin: String) throws {
+        let image = ServiceImage(
+            "etcd", reference: Self.reference, config: .init(volumes: ["/data"]))
+        let inputs = ComposeConversion.Inputs(images: ["a": image, "b": image])
+        let converted = try Converted(
+            "services: {a: {\(origin)}, b: {\(origin)}}", files: ["Dockerfile": "FROM etcd"],
+            inputs: inputs)
+        #expect(converted.conversion.units.map(\.peers) == [["b"], ["a"]])
+        #expect(try converted.project.convert(ComposeRun("a"), inputs).unnamedVolumes == ["/data"])
+    }
+
     @Test func theUnitKeepsWhatWasResolved() throws {
         let text = #"""
             {"Volumes": {"/a \"b\"\n": {}}, "ExposedPorts": {"80": {}, "53/udp": {}, "22/tcp": {}},

@@ -106,6 +106,20 @@ private let job = "[X-Martlet]\nJob=yes"
         #expect(timer.suspect?.machine == "m1")
     }
 
+    @Test func aSelectionContinuesTheRunningDeploymentOfTheOthers() throws {
+        var cluster = T()
+        try cluster.deploy([T.service("a"), T.service("b")])
+        let file = [
+            T.service("a", "ok 9"), T.service("b", "ok 1"),
+            T.service("c", "ok 2", after: ["a": .serviceHealthy]),
+        ]
+        try cluster.up(file) { $0.select(["c"]) }
+        cluster.run(seconds: 3)
+        try cluster.up(file) { $0.select(["b"]) }
+        #expect(cluster.settle() == .succeeded)
+        #expect(cluster.stored.values.sorted() == ["ok 1", "ok 2", "ok 9"])
+    }
+
     @Test func aSelectionHasItsDependencies() {
         var request = DeploymentRequest("shop", shop + [T.service("mail")])
         request.select(["web"])

@@ -121,14 +121,33 @@ import Wire
         #expect(images.next(for: "db") == nil && cluster.record?.pendingImages == [])
     }
 
-    @Test mutating func aPullWaitsForEachServiceOfItsTag() throws {
+    @Test(arguments: [false, true])
+    mutating func aPullWaitsForEachServiceOfItsTag(hasPulledBefore: Bool) throws {
         try keep(1)
         try cluster.deploy(["db", "app"].map { service($0, Self.image(1)) })
-        try pull(2)
+        if hasPulledBefore { try pull(2) }
         try keep(3)
         try cluster.up(["db", "app"].map { service($0, Self.image(3)) }) { $0.select(["app"]) }
         cluster.settle()
         #expect(["db", "app"].map(images.next) == [Self.image(3).reference, nil])
+    }
+
+    @Test(arguments: [false, true])
+    mutating func aPullOutlastsTheFailureOfAnUnrelatedService(isDependent: Bool) throws {
+        try deploy()
+        try pull(2)
+        let other = TestCluster.service(
+            "web", "crash", after: isDependent ? ["db": .serviceHealthy] : [:])
+        try cluster.up([service("db", Self.image(2)), other])
+        #expect(cluster.settle() != .succeeded)
+        #expect(reference == Self.image(isDependent ? 1 : 2).reference)
+    }
+
+    @Test func aDigestInTheFileDoesNotMoveItsTag() {
+        let pinned = Self.image(2)
+        let image = ServiceImage(
+            pinned.reference, reference: pinned.reference, config: pinned.config)
+        #expect(images.writes(afterPulling: ["old": image]).isEmpty)
     }
 
     @Test mutating func aTagThatHasMovedBackEndsTheWaitOfAPull() throws {
@@ -178,7 +197,7 @@ import Wire
         cluster.settle()
         collect()
         #expect(reference == Self.image(1).reference)
-        try cluster.up([service("db", Self.image(2), "crash", more: "Volume=shop_data:/data")])
+        try cluster.up([service("db", Self.image(1), "crash", more: "Volume=shop_data:/data")])
         cluster.settle()
         #expect(reference == Self.image(1).reference)
         cluster.commit(try ProjectVolumes(of: "shop", cluster.view).writes(afterDeletingOn: ["m1"]))

@@ -34,6 +34,14 @@ private typealias T = TestCluster
         #expect(cluster.record?.volumes == ["shop_data"] && cluster.view.volumes?.count == 1)
     }
 
+    @Test func aVolumeThatWasRemovedIsNotSaidToBeKept() throws {
+        var cluster = try cluster()
+        try cluster.deploy([T.service("db", "ok 0", "Volume=shop_new:/data")])
+        #expect(cluster.view.existingVolumeEntries(ofProject: "shop") == ["shop_data", "shop_new"])
+        cluster.put(try #require(cluster.view.volumes?.first).key, nil)
+        #expect(cluster.view.existingVolumeEntries(ofProject: "shop") == ["shop_new"])
+    }
+
     @Test func aRecordIsDeletedOnlyWithItsData() throws {
         var cluster = try cluster()
         try cluster.down()

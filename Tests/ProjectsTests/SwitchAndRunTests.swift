@@ -63,6 +63,25 @@ import Wire
         #expect(try perform(.restart, ["migrate"], in: &cluster) == ["put migrate"])
     }
 
+    @Test func membersOfAClusterRestartOneAtATime() throws {
+        var (cluster, members) = (
+            TestCluster(), ["a", "b"].map { TestCluster.service($0, "ok 5") }
+        )
+        members[0].peers = ["b"]
+        try cluster.deploy(members)
+        #expect(try perform(.restart, in: &cluster) == ["put a", "put b"])
+        let times = cluster.events.suffix(2).compactMap { Int($0.prefix { $0 != " " }) }
+        #expect(times[1] - times[0] > 5)
+    }
+
+    @Test func aMachineThatIsOfflineConfirmsNoStop() throws {
+        var cluster = try deployed()
+        let services = try #require(cluster.record?.services)
+        #expect(cluster.view.offlineMachines(of: services) == [])
+        cluster.put(SystemKeys.machines + "m1".utf8, nil)
+        #expect(cluster.view.offlineMachines(of: services) == ["m1"])
+    }
+
     @Test func aSwitchForgetsAnEarlierRefusal() throws {
         var cluster = try deployed()
         var record = try #require(cluster.record)

@@ -3,7 +3,8 @@ internal import CommandBase
 /// Turns a command line as Docker Compose takes it into one for our parser.
 ///
 /// The options of `ComposeOptions` may stand before the verb, as in `martlet compose -f shop.yaml up`.
-/// The parser knows `-f` only as `--file`, because after `logs` it means `--follow`.
+/// The parser knows `-f` only as `--file`, because after `logs` it means `--follow`, and after
+/// `rm` `--force`.
 package enum ComposeArguments {
     private static let names = [
         "--file", "-p", "--project-name", "--env-file", "--profile", "--project-directory",
@@ -34,6 +35,7 @@ package enum ComposeArguments {
         guard let verb = rest.popFirst() else { return kept }
         switch verb {
         case "logs": moved += rest.filter { $0 != "-t" && !cosmetic.contains($0) }
+        case "rm": moved += rest
         case "exec", "run":
             moved += command(rest, of: verb, hasPassword: hasPassword || namesPassword(kept))
         default:

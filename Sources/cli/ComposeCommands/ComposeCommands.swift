@@ -20,7 +20,7 @@ package struct ComposeNoun: ParsableCommand {
                 ComposePullVerb.self, ComposeRunVerb.self, ComposeCopyVerb.self,
                 ComposeStartVerb.self,
                 ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
-                ComposeConfigVerb.self, ComposeProjectsVerb.self,
+                ComposeConfigVerb.self, ComposeProjectsVerb.self, ComposeRemoveVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -38,15 +38,16 @@ package struct ComposeDownVerb: Verb {
         let client = ProjectClient(try project.name(session), session)
         let before = try client.read()
         let services = before.projects[client.name]?.services ?? []
-        let names = before.volumeEntries(ofProject: client.name)
+        let names =
+            volumes
+            ? before.volumeEntries(ofProject: client.name)
+            : before.existingVolumeEntries(ofProject: client.name)
         if volumes, !names.isEmpty {
             _ = try plan(client, before)
             try session.confirm(yes, "delete \(Formatting.names(names)) with all data".printable)
         }
         try remove(client)
-        let offline = Set(services.flatMap(before.machines(of:))).filter {
-            before.machines[$0] == nil
-        }.sorted()
+        let offline = before.offlineMachines(of: services)
         if !offline.isEmpty {
             session.note("services may keep running on \(Formatting.names(offline)) while offline")
         }

@@ -5,6 +5,7 @@ internal import ClusterQueries
 package import CommandBase
 internal import Compose
 internal import EventLoop
+internal import Tickets
 internal import UnitFiles
 internal import Wire
 
@@ -23,19 +24,21 @@ package struct ComposeLogsVerb: Verb {
     @Option(
         name: [.customShort("n"), .long],
         help: ArgumentHelp(
-            "The number of recent lines of each instance, or 'all'. Default: 100, or all with --since.",
+            "The number of recent lines of each instance, or 'all'. Default: 100, or \(Tickets.Limits.lines) with --since.",
             valueName: "lines"))
     package var tail: String?
     @Option(
         help: ArgumentHelp(
-            "Show the lines since then: a duration such as 1h30m, or UTC, such as "
+            "Show the lines since then: a duration such as 1h30m, or a time such as "
                 + "2026-11-21T05:40:00Z.", valueName: "time"))
     package var since: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let (start, tail) = (try start(), tail ?? (since == nil ? "100" : "all"))
+        let (start, tail) = (
+            try start(), tail ?? (since == nil ? "100" : "\(Tickets.Limits.lines)")
+        )
         guard let lines = tail == "all" ? .max : UInt32(tail) else {
             throw .usage("invalid --tail '\(tail.printable)': expected a number or 'all'")
         }

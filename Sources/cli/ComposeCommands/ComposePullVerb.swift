@@ -79,7 +79,7 @@ package struct ComposePullVerb: Verb {
             JSON(["service": .string($0), "image": .string($1.reference), "new": .bool($2)])
         }
         session.print(
-            .array(json), or: rows.isEmpty ? "no service has an image to pull" : table.text)
+            .array(json), or: rows.isEmpty ? "no image was pulled" : table.text)
         if rows.contains(where: \.isNew) {
             session.note("'martlet compose up' deploys what is new")
         }

@@ -60,7 +60,7 @@ package struct ComposeRunVerb: Verb {
         let view = try client.read()
         try planned { () throws(PlanRefusal) in try view.requireOneOffSupport(in: project.name) }
         var draft = try DeploymentDraft(project, only: [service], client)
-        draft.takesDependencies = false
+        (draft.takesDependencies, draft.isForRun) = (false, true)
         draft.pullPolicy = try pull.policy()
         draft.buildOptions = .init(isForced: build, progress: self.project.progress)
         // The service's own plan is never stored. It finds what would keep the service from running.

@@ -75,6 +75,32 @@ package struct ComposeRestartVerb: Verb {
     }
 }
 
+package struct ComposeRemoveVerb: Verb {
+    package static let examples = [
+        Example("Remove a service's containers", "martlet compose rm --stop worker")
+    ]
+    package static var configuration: CommandConfiguration {
+        entry(
+            "rm", "Remove stopped containers, as scripts for Docker do.",
+            more: "A container is removed when it stops, so this changes nothing without --stop.")
+    }
+    @OptionGroup(title: "Project options") package var project: ComposeOptions
+    @Argument(help: "Only these services.") package var services: [String] = []
+    @Flag(name: .shortAndLong, help: "Stop the services first.") package var stop = false
+    /// Docker's flag for what this command does anyway.
+    @Flag(name: .shortAndLong, help: .hidden) package var force = false
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+
+    package func perform(_ session: CommandContext) throws(CommandError) {
+        let client = ProjectClient(try project.name(session), session)
+        guard !stop else { return try client.perform(.stop, services) }
+        session.print(
+            Rendering.object([("project", .string(client.name)), ("services", .array([]))]),
+            or: "no stopped containers")
+    }
+}
+
 /// Docker's `-t SECONDS`. A container's grace period is part of its unit, so this only warns.
 package struct GracePeriodOption: ParsableArguments {
     @Option(name: .customShort("t"), help: .hidden) package var gracePeriod: UInt32?
@@ -89,6 +115,17 @@ package struct GracePeriodOption: ParsableArguments {
 }
 
 extension ProjectClient {
+    /// A script may go on to copy the data of what it has stopped.
+    private func confirmStop(of names: [String]) throws(CommandError) {
+        let view = try read()
+        guard view.projects[name]?.services.isEmpty == false else { return }
+        let offline = view.offlineMachines(of: try services(names, in: view))
+        guard !offline.isEmpty else { return }
+        throw .failed(
+            "cannot confirm the stop on \(Formatting.names(offline)): containers may keep running on "
+                + "a machine that is offline. They stop when it is back")
+    }
+
     fileprivate func perform(_ action: ServiceSwitch.Action, _ names: [String]) throws(CommandError)
     {
         var plan: ServiceSwitch?
@@ -109,6 +146,7 @@ extension ProjectClient {
             recordRequest(action.rawValue, units: changed.compactMap { UnitName(exactly: $0.unit) })
             try follow(plan.record)
         }
+        if action == .stop { try confirmStop(of: names) }
         let done = action == .stop ? "stopped" : "\(action)ed"
         session.print(
             Rendering.object([

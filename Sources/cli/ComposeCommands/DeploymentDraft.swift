@@ -16,6 +16,8 @@ struct DeploymentDraft {
     var removesOrphans = false
     var buildOptions = ProjectBuilds.Options()
     var takesDependencies = true
+    /// The notices about a service do not hold for a run.
+    var isForRun = false
     /// The services that restart even if they are unchanged.
     var recreated: Set<String> = []
     /// The services in whose volumes files are edited.
@@ -143,10 +145,15 @@ struct DeploymentDraft {
     {
         var inputs = self.inputs(ProjectSecrets(), view)
         inputs.secrets = secrets
-        return DeploymentRequest.Service(
-            try reporting(session) { [project, inputs] () throws(ComposeError) in
-                try project.convert(run, inputs)
-            })
+        let unit = try reporting(session) { [project, inputs] () throws(ComposeError) in
+            try project.convert(run, inputs)
+        }
+        for path in unit.unnamedVolumes where printed.insert(path).inserted {
+            session.note(
+                "as in Docker, a run gets a new volume at '\(path.printable)', without the service's "
+                    + "data; only a volume with a name is shared")
+        }
+        return DeploymentRequest.Service(unit)
     }
 
     /// Each message is printed once. Notices wait for the images, on which some of them depend, and
@@ -160,7 +167,7 @@ struct DeploymentDraft {
     }
 
     private func isRelevant(_ notice: ComposeMessage) -> Bool {
-        notice.service.map(selected.contains) ?? true
+        notice.service.map { !isForRun && selected.contains($0) } ?? true
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {

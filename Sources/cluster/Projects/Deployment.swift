@@ -155,12 +155,7 @@ struct Deployment {
         {
             write(nil, at: index, as: .applied)
         }
-        let texts = { [record, view] (change: ServiceChange) in
-            record.services.filter { $0.change == change }.map {
-                view.desiredText(of: $0, in: record)
-            }
-        }
-        record.takePending(for: texts(.add), leaving: texts(.ignore))
+        record.endWaitOfDeployedImages(view)
         finish(.deployed, unhealthy: excused) { $0.change == .remove }
     }
 
@@ -269,6 +264,7 @@ struct Deployment {
     private mutating func fail(_ service: ProjectService, _ cause: String) {
         let status = timers[service.unit].map { $0.suspect ?? $0.status }
         (record.phase, record.cause) = (.rollingBack, cause)
+        record.rejectImages(of: service, view)
         (record.failedUnit, record.failedMachine) = (status?.unit ?? "", status?.machine ?? "")
     }
 
@@ -399,6 +395,7 @@ struct Deployment {
     private func settled(_ service: ProjectService) -> ProjectService {
         var kept = ProjectService(
             name: service.name, unit: service.unit, dependencies: service.dependencies)
+        kept.peers = service.peers
         if service.step != .applied { kept.earlierRun = service.earlierRun }
         let texts = view.projectUnits[service.unit]
         if texts?.wanted?.text == texts?.before?.text {

@@ -87,10 +87,13 @@ package struct DeploymentPlan {
         try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
         outages = request.services.compactMap { outage(of: $0, view) }
-        guard !isSettled(judge) || !request.edited.isEmpty || overridesPendingImage else { return }
+        let pulled = entries.prefix(request.services.count).compactMap {
+            $0.pulledImage(after: previous)
+        }
+        guard !isSettled(judge) || !request.edited.isEmpty || !pulled.isEmpty else { return }
         record = previous.successor(.deploying, entries.map(\.service), id: id, at: now)
         record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))
-        takePendingImages()
+        record.setPending(pulled)
         try write(request.secrets)
     }
 
@@ -123,6 +126,14 @@ package struct DeploymentPlan {
             return view.state(ofUnit: unit)
         }
         return texts.before
+    }
+
+    /// A deployment of some services continues what the one that it replaces does to the others.
+    private func goal(of unit: String) -> ProjectUnitState? {
+        guard previous.phase == .deploying, let texts = view.projectUnits[unit] else {
+            return baseline(of: unit)
+        }
+        return texts.wanted
     }
 
     private func entry(
@@ -225,9 +236,10 @@ package struct DeploymentPlan {
             let isOrphan =
                 !names.contains(service.name) && !request.unselected.contains(service.name)
             let isRemoved = names.contains(service.name) || isOrphan && request.removesOrphans
-            var entry = entry(
-                service, name, wanted: isRemoved ? nil : baseline(of: service.unit), judge)
-            guard entry.stored != nil || entry.before != nil else { continue }
+            let kept = isOrphan ? baseline(of: service.unit) : goal(of: service.unit)
+            var entry = entry(service, name, wanted: isRemoved ? nil : kept, judge)
+            guard entry.stored ?? entry.before ?? entry.wanted != nil else { continue }
+            entry.service.peers = service.peers
             if entry.wanted == entry.stored, entry.wanted == entry.before {
                 entry.service.change = .ignore
             }
@@ -282,28 +294,6 @@ package struct DeploymentPlan {
     }
 
     // MARK: The writes
-
-    /// A tag has moved back since it was pulled, so the digest of that pull must not wait any longer.
-    private var overridesPendingImage: Bool {
-        !previous.pendingImages.isEmpty
-            && entries.contains { entry in
-                guard entry.service.change == .keep,
-                    let name = ImageName(ofUnit: entry.wanted?.text ?? ""),
-                    let digest = previous.pendingDigest(of: ImageName(name.tagged))
-                else { return false }
-                return digest != name.digest
-            }
-    }
-
-    /// After a rollback, a service keeps its old digest until the next pull. A rollback removes a new
-    /// service, so its image waits until the deployment has succeeded.
-    private mutating func takePendingImages() {
-        let taken = entries.filter { ![.add, .ignore].contains($0.service.change) }
-        let others = entries.filter { $0.service.change == .ignore }
-        record.takePending(
-            for: taken.compactMap { $0.wanted?.text } + taken.compactMap { $0.stored?.text },
-            leaving: others.compactMap { $0.stored?.text })
-    }
 
     private mutating func write(_ secrets: ProjectSecrets) throws(PlanRefusal) {
         let changed = entries.filter { [.add, .update, .remove].contains($0.service.change) }

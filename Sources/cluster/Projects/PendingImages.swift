@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import ImageCatalog
 internal import UnitFiles
 internal import Wire
@@ -19,22 +20,64 @@ extension ProjectRecord {
             .prefix(Limits.pendingImages).map(\.origin)
     }
 
-    /// Ends the wait for the tags of the unit files `taken`. A tag that one of `others` has too keeps
-    /// waiting, with the digest that was taken.
-    mutating func takePending(for taken: [String], leaving others: @autoclosure () -> [String]) {
+    /// After a deployment, a digest waits only while a service has its tag with another digest, or
+    /// none has had that tag.
+    mutating func endWaitOfDeployedImages(_ view: ClusterView) {
         guard !pendingImages.isEmpty else { return }
-        let waiting = Set(pendingImages.map { ImageName($0).tagged })
-        let names = taken.compactMap(ImageName.init(ofUnit:)).filter { waiting.contains($0.tagged) }
-        let left = Set(others().compactMap(ImageName.init(ofUnit:)).map(\.tagged))
-        let tags = Set(names.map(\.tagged))
-        pendingImages.removeAll { tags.contains(ImageName($0).tagged) }
-        setPending(names.filter { left.contains($0.tagged) })
+        let present = services.filter { $0.change != .remove }.compactMap {
+            ImageName(of: view.state(ofUnit: $0.unit))
+        }
+        let earlier = services.compactMap { ImageName(of: view.projectUnits[$0.unit]?.before) }
+        let (tags, users) = (
+            Set((present + earlier).map(\.tagged)), Dictionary(grouping: present, by: \.tagged)
+        )
+        pendingImages.removeAll { text in
+            let name = ImageName(text)
+            return tags.contains(name.tagged)
+                && (users[name.tagged] ?? []).allSatisfy { $0 == name }
+        }
+    }
+
+    /// The new images of a failed service and of its dependencies are not tried again until the next
+    /// pull. A new service has no digest to return to, and its volume may be an old one.
+    mutating func rejectImages(of failed: ProjectService, _ view: ClusterView) {
+        let suspects = services.closure(of: [failed.name])
+        let rejected = services.filter { suspects.contains($0.name) && $0.step == .applied }
+            .compactMap { service in
+                let old = services.filter { $0.name == service.name }.compactMap {
+                    ImageName(of: view.projectUnits[$0.unit]?.before)
+                }
+                let new = ImageName(of: view.projectUnits[service.unit]?.wanted)
+                return old.isEmpty || old.first == new ? nil : new
+            }
+        pendingImages.removeAll { rejected.contains(ImageName($0)) }
     }
 }
 
+extension DeploymentPlan.Entry {
+    /// The digest that this deployment has pulled for the service's tag. It waits as one of
+    /// `martlet compose pull` does, so that the other services of that tag get it too.
+    func pulledImage(after previous: ProjectRecord) -> ImageName? {
+        guard let name = ImageName(of: wanted), let digest = name.digest,
+            ServiceImage(UnitFile(wanted?.text ?? ""))?.followsTag == true
+        else { return nil }
+        let old = ImageName(of: stored).flatMap { $0.tagged == name.tagged ? $0.digest : nil }
+        let known = previous.pendingDigest(of: ImageName(name.tagged)) ?? old
+        return known == nil || known == digest ? nil : name
+    }
+}
+
+extension ServiceImage {
+    /// A digest that the file itself names says nothing about the tag.
+    var followsTag: Bool { name?.contains("@") == false }
+}
+
 extension ImageName {
-    init?(ofUnit text: String) {
-        guard let reference = UnitFile(text).value("Container", "Image") else { return nil }
+    /// Nil also for an image that no registry has.
+    fileprivate init?(of state: ProjectUnitState?) {
+        guard let reference = UnitFile(state?.text ?? "").value("Container", "Image"),
+            !reference.hasPrefix("localhost/")
+        else { return nil }
         self.init(reference)
     }
 }

@@ -166,7 +166,7 @@ package struct ProjectImages {
     /// Makes the next deployment take these images, which are given by service.
     package func writes(afterPulling images: [String: ServiceImage]) -> [GuardedWrite] {
         var next = stored
-        next.setPending(fromRegistry(images.values.map(\.reference).sorted()))
+        next.setPending(fromRegistry(images.values.filter(\.followsTag).map(\.reference).sorted()))
         return Set(next.pendingImages) == Set(stored.pendingImages)
             ? [] : [view.write(next, ProjectKeys(project: project))]
     }
@@ -180,7 +180,9 @@ package struct ProjectImages {
     /// old volume. If services differ in the digest of one tag, that of a service with data counts.
     var retained: [ImageName] {
         let withData = units.filter { UnitSpec($0.text, of: $0.unit).keepsData }
-        let references = (withData + units).compactMap { service, _, text in
+        let references = (withData + units).filter {
+            ServiceImage(UnitFile($0.text))?.followsTag != false
+        }.compactMap { service, _, text in
             UnitFile(text).value("Container", "Image").map { name in
                 earlierDigest(of: service, name).map { ProjectImages.pinned(name, to: $0) } ?? name
             }

@@ -127,6 +127,22 @@ extension ClusterView {
         return Set((projects[project]?.volumes ?? []) + entries).sorted()
     }
 
+    /// Those of `volumeEntries` that a service names or a machine has. The others were removed.
+    package func existingVolumeEntries(ofProject project: String) -> [String] {
+        let services = (projects[project]?.services ?? []).compactMap { service in
+            UnitName(exactly: service.unit).map {
+                DeploymentRequest.Service(
+                    service.name, unit: $0, text: desiredStates[service.unit]?.text ?? "")
+            }
+        }
+        let named = Set(DeploymentRequest(project, services).volumes(after: []))
+        return volumeEntries(ofProject: project).filter { entry in
+            guard !named.contains(entry), let volume = UnitVolume(entry: entry, inProject: project)
+            else { return true }
+            return !machines(with: volume, ofProject: project).isEmpty
+        }
+    }
+
     package func latentVolumes(ofProject project: String) -> [UnitVolume] {
         (projects[project]?.services ?? []).flatMap {
             RelativeMount.attached(in: UnitFile(desiredStates[$0.unit]?.text ?? "")).map(\.volume)

@@ -178,6 +178,11 @@ extension ClusterView {
         return Set(units.flatMap(currentLocations).map(\.machine)).sorted()
     }
 
+    /// Those of the services' machines that cannot confirm a stop.
+    package func offlineMachines(of services: [ProjectService]) -> [String] {
+        Set(services.flatMap(machines(of:))).filter { machines[$0] == nil }.sorted()
+    }
+
     func state(ofUnit unit: String) -> ProjectUnitState? {
         desiredStates[unit].map(ProjectUnitState.init)
     }

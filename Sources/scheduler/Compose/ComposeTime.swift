@@ -4,9 +4,18 @@ internal import Base
 package enum ComposeTime {
     /// Reads a time, a date or a duration before `now`. Both numbers are seconds since 1970.
     package static func seconds(_ text: String, now: UInt64) -> UInt64? {
-        if let time = UTC.seconds(text) ?? UTC.seconds(text + "T00:00:00Z") {
+        guard text.allSatisfy(\.isASCII) else { return nil }
+        if let time = UTC.seconds(text) ?? zoned(text) ?? UTC.seconds(text + "T00:00:00Z") {
             return time <= UInt32.max ? time : nil
         }
         return Scalars.milliseconds(text).map { now - min(now, UInt64(clamping: $0 / 1_000)) }
+    }
+
+    /// A time that ends with its offset from UTC, as `date -Iseconds` prints it.
+    private static func zoned(_ text: String) -> UInt64? {
+        guard text.contains("T"), let local = UTC.seconds(String(text.dropLast(6))),
+            let offset = UTC.seconds("1970-01-01T\(text.suffix(5)):00")
+        else { return nil }
+        return ["+": local - min(local, offset), "-": local + offset][text.suffix(6).prefix(1)]
     }
 }

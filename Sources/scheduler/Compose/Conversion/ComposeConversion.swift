@@ -56,6 +56,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var peers: [String]
         /// The change to the file with which an update would not interrupt it, if there is one.
         package var remedy: String?
+        /// The paths of its volumes without a name.
+        package var unnamedVolumes: [String]
 
         /// Such as "web@.container".
         package var fileName: String {

@@ -1,3 +1,4 @@
+internal import Base
 internal import UnitFiles
 
 /// `healthcheck`, and the `[X-Service]` sections with the service's names and domains.
@@ -114,19 +115,24 @@ extension ServiceConverter {
     /// Members of a database cluster become healthy only after they have reached each other, so
     /// their names must not wait for that. They show as services of one image with separate data.
     var peers: [String] {
-        guard hasSharedData, service.replicas == 1, !service.isJob,
-            let image = node["image"]?.scalar
-        else { return [] }
-        let own = (context.mounts[service.name] ?? []).map(\.source)
-        let isOtherData = { (mount: Mount) in
+        let mounts = context.mounts[service.name] ?? []
+        let (own, unnamed) = (mounts.map(\.source), unnamedVolumes)
+        guard hasSharedData || !unnamed.isEmpty, service.replicas == 1, !service.isJob else {
+            return []
+        }
+        let isOtherData = { [hasSharedData] (mount: Mount) in
             switch mount.source {
-            case .volume, .local, .host: !mount.isReadOnly && !own.contains(mount.source)
-            case .anonymous, .tmpfs, .image: false
+            case .volume, .local, .host:
+                hasSharedData && !mount.isReadOnly && !own.contains(mount.source)
+            case .anonymous: unnamed.contains(mount.target) && !own.contains(mount.source)
+            case .tmpfs, .image: false
             }
         }
+        let origin = { (node: Node) in node["image"]?.scalar ?? node["build"]?.json.line }
+        let image = origin(node)
         return project.active.filter { other in
-            !other.isJob && other.node["image"]?.scalar == image
-                && context.mounts[other.name]?.contains(where: isOtherData) == true
+            !other.isJob && context.mounts[other.name]?.contains(where: isOtherData) == true
+                && origin(other.node) == image
         }.map(\.name)
     }
 

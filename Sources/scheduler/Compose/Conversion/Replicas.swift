@@ -127,9 +127,7 @@ extension ServiceConverter {
     }
 
     private func noteOverlap() {
-        let own = (context.mounts[service.name] ?? []).filter {
-            if case .anonymous = $0.source { true } else { false }
-        }.map { "'\($0.target)'" }
+        let own = unnamedVolumes.map { "'\($0)'" }
         note(
             "with 'start-first', an additional container uses its volumes during an update"
                 + (own.isEmpty ? "" : ", but has its own \(own.joined(separator: ", "))"),

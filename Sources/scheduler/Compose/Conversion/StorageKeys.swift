@@ -17,6 +17,13 @@ extension ServiceConverter {
         template tmpl toml ts txt xml yaml yml
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
+    /// The paths of the volumes without a name, of which each container has its own.
+    var unnamedVolumes: [String] {
+        (context.mounts[service.name] ?? []).filter {
+            if case .anonymous = $0.source { true } else { false }
+        }.map(\.target)
+    }
+
     func convertMounts() throws {
         let mounts = context.mounts[service.name] ?? []
         for mount in mounts {
