@@ -163,6 +163,18 @@ import Wire
         #expect(run.isGone(in: cluster.view))
     }
 
+    @Test func aRunThatARestoredStoreDoesNotKnowIsRemoved() throws {
+        var cluster = current()
+        cluster.commit(try run(in: cluster).writes)
+        for unit in ["web.run-1", "web.run-2", "web"] {
+            cluster.put(
+                SystemKeys.report(of: "shop:\(unit).service", by: "m1"),
+                UnitReport(sub: "start").encoded)
+        }
+        let keys = cluster.view.removalsOfStrayRuns.flatMap(\.success).map(\.key)
+        #expect(keys == [SystemKeys.assignments + "m1/shop:web.run-2.service".utf8])
+    }
+
     @Test func aMachineOfAnEarlierReleaseRefusesARun() {
         #expect(throws: PlanRefusal.self) { try run(in: TestCluster()) }
     }

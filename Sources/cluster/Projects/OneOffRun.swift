@@ -4,7 +4,7 @@ package import Plans
 package import Records
 package import UnitFiles
 internal import Volumes
-internal import Wire
+package import Wire
 
 /// One container of `martlet compose run`.
 ///
@@ -126,6 +126,18 @@ package struct OneOffRun {
 }
 
 extension ClusterView {
+    /// Removes the runs that a restored store does not know. Machines leave such units alone, but
+    /// these have lost their lease, and would hold their volumes for ever.
+    package var removalsOfStrayRuns: [TxnRequest] {
+        locations.keys.filter { desiredStates[$0] == nil && OneOff.isName($0) }.sorted()
+            .compactMap(UnitName.init(exactly:)).flatMap { removals(ofUnassigned: $0) }
+            .map { key, value in
+                TxnRequest(
+                    compare: [Compare(target: .mod, key: key, number: 0)],
+                    success: [.put(key, value)])
+            }
+    }
+
     /// Any machine may get the unit.
     package func requireOneOffSupport(in project: String) throws(PlanRefusal) {
         guard projects[project]?.phase != .removing else {

@@ -23,7 +23,8 @@ struct ProjectAdapter: LeaderController {
 
     mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
         let (view, time) = (pass.view, pass.time)
-        if view.projects.values.contains(where: \.isActive) { pass.review = spacing }
+        let isBusy = view.projects.values.contains(where: \.isActive)
+        if isBusy { pass.review = spacing }
         starts = view.projects.values.reduce(into: [:]) { [starts] in
             $0[$1.id] = starts[$1.id] ?? min($1.since, time.wall)
         }
@@ -32,7 +33,9 @@ struct ProjectAdapter: LeaderController {
             !held.contains { $0.project == step.project }
         }
         rollbacks = held + new.filter(\.needsLog)
-        return (held + new).compactMap { write($0, &pass) }
+        // A deployment has many passes a second, so the search waits for its end.
+        let strays = isBusy ? [] : view.removalsOfStrayRuns
+        return (held + new).compactMap { write($0, &pass) } + strays.map { Write(transaction: $0) }
     }
 
     /// Nil while the step waits for its log.
