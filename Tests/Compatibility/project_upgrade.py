@@ -77,8 +77,8 @@ def test_the_project_goes_through_the_rollout():
     assert_project_is_whole(martlet, "before the upgrade")
 
 
-def test_the_same_file_changes_nothing():
-    assert "nothing to change" in project.compose_up(martlet).stdout
+def test_the_same_file_adds_dockers_defaults_once():
+    project.assert_next_up_keeps_images_and_data(martlet, "before the upgrade")
 
 
 def test_this_release_deploys_a_new_version_and_backs_it_up():

@@ -70,6 +70,10 @@ import UnitFiles
             "deploy: {placement: {constraints: [node.labels.a != b, node.hostname==m1]}}",
             "MachineMetadata=a!=b | MachineID=m1"
         ),
+        (
+            "",
+            "EnvironmentFile=-/usr/lib/martlet/compose/environment | !Environment=CONTAINERS_CONF"
+        ),
         ("scale: 2, ports: ['80:80']", "Conflicts=web@*.service"),
         (
             "healthcheck: {test: [CMD, a, b c], interval: 1m}",

@@ -4,7 +4,6 @@ Tests/Compatibility/record_cluster.py made the fixture, with the project of rele
 worker n2 lost their power in the middle of a rotation of the CA. The tests run in order, and begin with n1 alone.
 """
 
-import functools
 import json
 import shutil
 
@@ -161,12 +160,7 @@ def test_the_entry_with_kernel_arguments_is_read():
 
 @slow
 def test_the_same_file_adds_dockers_defaults_once():
-    changes = json.loads(project.compose_up(functools.partial(martlet, "--json")).stdout)["changes"]
-    assert {row["service"] for row in changes} == set(project.SERVICES), changes
-    for row in changes:
-        assert "Sysctl" in row["changes"] and row["image"].split("@")[1] == row["previous_image"].split("@")[1], row
-        await_service(row["service"], "current")
-    assert "nothing to change" in project.compose_up(martlet).stdout
+    project.assert_next_up_keeps_images_and_data(martlet, "current")
 
 
 @slow

@@ -71,6 +71,16 @@ def compose_up(run, *services, version="1", password=PASSWORD, has_standby=True)
     return run("compose", "-f", FILE, "up", *services)
 
 
+def assert_next_up_keeps_images_and_data(run, note):
+    """The first `up` of this release adds Docker's defaults, and the second changes nothing."""
+    changes = json.loads(compose_up(run, "--json").stdout)["changes"]
+    assert {row["service"] for row in changes} == set(SERVICES), changes
+    for row in changes:
+        assert "Sysctl" in row["changes"] and row["image"].split("@")[1] == row["previous_image"].split("@")[1], row
+        await_service(row["service"], note)
+    assert "nothing to change" in compose_up(run).stdout
+
+
 def deploy(run, machines):
     """The standby copies get the note "copied"."""
     push(run, "1")
