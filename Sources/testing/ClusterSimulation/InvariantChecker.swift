@@ -26,7 +26,7 @@ struct InvariantChecker {
     /// started.
     func willStop(_ world: World, _ node: Node, _ name: String) {
         guard let unit = node.systemd.units[name], unit.isRunning, unit.isAcknowledged,
-            unit.fact.active != "deactivating",
+            unit.fact.active != "deactivating", unit.fact.sub != "auto-restart-queued",
             let order = unit.order, !order.text.contains("Exclusive=yes")
         else { return }
         let key = SystemKeys.assignments + Array("\(node.name)/\(name)".utf8)

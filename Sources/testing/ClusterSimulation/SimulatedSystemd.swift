@@ -133,7 +133,9 @@ final class SimulatedSystemd {
         guard let text = units[name]!.text, !UnitBehavior(text).lacksDependency, !isUnlucky(),
             world.database?.isRefused(name, on: node) != true
         else {
-            set(name, "inactive", "dead")
+            // An automatic restart stays in this state if a dependency fails.
+            units[name]!.fact.sub == "auto-restart" && units[name]!.text != nil
+                ? set(name, "activating", "auto-restart-queued") : set(name, "inactive", "dead")
             return finishJob(name, "a dependency failed")
         }
         let behavior = UnitBehavior(text)
