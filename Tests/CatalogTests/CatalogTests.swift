@@ -75,6 +75,7 @@ import Wire
         put("m3", .failing)
         #expect(routes == ["m2", "m3"])
         put("m1")
+        #expect(routes == ["m1", "m2", "m3"], "one that has recovered is not left out")
         put("m2")
         #expect(!catalog["web"].isDoubted)
         #expect(routes == ["m1", "m2"])

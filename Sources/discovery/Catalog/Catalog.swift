@@ -9,7 +9,7 @@
 /// - Instances are sorted by ID, whatever the order in which they arrived.
 /// - A draining instance is routable only if no other instance is.
 /// - If failing instances outnumber healthy ones, the checks are distrusted and the last good set
-///   stays routable.
+///   stays routable, beside the healthy ones.
 ///
 /// Imports: `NetworkModel`, `Wire`, `Base`. Never: sockets, clocks, the store.
 internal import Base

@@ -22,10 +22,10 @@ package struct Service: Equatable, Sendable {
     /// Names and instances, in order.
     package var named: [(id: String, instance: Instance)] { entries.map { ($0.id, $0.instance) } }
 
-    /// Who new callers are sent to: those that are well; while more than half look dead, those that
-    /// were well before; and when nobody else is left, those that are about to go.
+    /// The instances that get new connections: the healthy ones and, while most are failing, also those
+    /// that were healthy before. Draining ones get them only if there is no other.
     package var routable: [Instance] {
-        let good = entries.filter { isDoubted ? $0.wasGood : $0.instance.condition == .healthy }
+        let good = entries.filter { $0.instance.condition == .healthy || isDoubted && $0.wasGood }
             .filter { $0.instance.condition != .draining }
         guard good.isEmpty else { return good.map(\.instance) }
         return entries.filter { $0.instance.condition == .draining }.map(\.instance)
