@@ -24,7 +24,7 @@ import UnitFiles
         for line in ["Retry=attempts=0", "MachineMetadata=a=b", "Nice=5"] {
             #expect(text.contains("\n\(line)\n"), "\(text)")
         }
-        for word in ["X-Service", "Publi", "Count", "HealthCmd", "hook", "Restart="] {
+        for word in ["X-Service", "Publi", "Count", "HealthCmd", "hook", "Restart=", "HostName"] {
             #expect(!text.contains(word), "\(text)")
         }
     }

@@ -220,7 +220,8 @@ extension ServiceConverter {
     /// binds it.
     private func convertHostNames() throws {
         try set("HostName", or: "--hostname", from: "hostname")
-        guard hasOwnNetwork, node["uts"] == nil else { return }
+        // A run is a client of its service, as in `run db psql -h db`.
+        guard hasOwnNetwork, node["uts"] == nil, !service.isOneOff else { return }
         var hostName = node["hostname"]?.scalar ?? ""
         if hostName.isEmpty, try isTemplate(), !service.isJob {
             nameReplicas()
