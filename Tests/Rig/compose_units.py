@@ -212,7 +212,8 @@ def test_a_file_that_outgrows_its_unit_becomes_a_volume():
     for size in (1, 200_000, 3_000_000):
         (folder / "list").write_text("x" * size)
         compose(folder, "up", "--yes", "--timeout", "90s")
-        assert compose(folder, "exec", "app", "stat", "-c", "%s %u", "/list").stdout == f"{size} 1000\n"
+        seen = compose(folder, "exec", "app", "stat", "-c", "%s %u", "/list").stdout
+        assert seen == f"{size} 1000\n", (size, seen)
         inside("grown:app", "sh", "-c", "echo run >>/site/runs")
         until("the folder is a volume", lambda: "site" in volumes("grown"))
         (folder / "site" / "page").write_text("x" * 200_000)

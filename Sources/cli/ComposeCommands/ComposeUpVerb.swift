@@ -118,8 +118,7 @@ package struct ComposeUpVerb: Verb {
             }
             throw error
         }
-        // The first write to a mount may have come after the comparison, and kept the old files.
-        let late = try MountDelivery(mounts.latent, client, question)
+        let late = try MountDelivery(mounts.uncertain, client, question)
         if !late.editedServices.isEmpty {
             (draft.named, draft.recreated) = ([], [])
             try client.follow(begin(&draft, late, client, confirmed: plan).record)

@@ -26,8 +26,9 @@ struct MountDelivery {
         var restarts = false
     }
 
-    /// Those that travel with their units, and that nothing has written to so far.
-    private(set) var latent: [Mount] = []
+    /// Those that may still have their old files after the deployment. The first write to a mount may
+    /// come after the comparison, and an old unit that starts once more brings back what it carries.
+    private(set) var uncertain: [Mount] = []
     private var creations: [(mount: Mount, local: [MountEntry])] = []
     private var updates: [Update] = []
     private let client: ProjectClient
@@ -46,12 +47,14 @@ struct MountDelivery {
         (self.client, self.question) = (client, question)
         guard mounts.contains(where: { !$0.isEmpty }) else { return }
         let view = try client.read()
+        let carried = Set(view.latentVolumes(ofProject: client.name))
         for mount in mounts where !mount.isEmpty {
+            if !mount.isAttached, carried.contains(mount.volume) { uncertain.append(mount) }
             let machines = view.machines(with: mount.volume, ofProject: client.name)
             if !machines.isEmpty {
                 for machine in machines { try compare(mount, on: machine, view) }
             } else if mount.isAttached {
-                latent.append(mount)
+                uncertain.append(mount)
             } else if view.volumes == nil,
                 view.volumes(ofProject: client.name).contains(mount.volume)
             {
