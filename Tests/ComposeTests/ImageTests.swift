@@ -105,6 +105,12 @@ import UnitFiles
         .expect("Port=\(port)")
     }
 
+    @Test func aPortIsCertainOnlyOnceTheImageIsKnown() throws {
+        let keys = "x-martlet: {domains: [a.test]}"
+        #expect(try convert(keys, config: "{}").messages.contains("to its port 80;"))
+        #expect(try Converted(web: keys).messages.contains("port 80, unless its image exposes"))
+    }
+
     @Test func severalExposedPortsNeedAChoice() {
         let config = #"{"ExposedPorts": {"22/tcp": {}, "3000/tcp": {}}}"#
         #expect(

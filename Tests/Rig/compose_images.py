@@ -69,7 +69,8 @@ def test_a_machine_gets_an_image_that_the_registry_has_deleted():
     push("deleted:1", "kept", Cmd=SERVE)
     place = {"constraints": ["node.hostname == n2"]}
     services = {"web": {"image": f"{REGISTRY}/deleted:1", "deploy": {"placement": place}}}
-    compose("kept", services, "pull")
+    quiet = compose("kept", services, "pull", "--quiet")
+    assert quiet.stdout + quiet.stderr == "", quiet
     delete_from_registry("deleted")
     compose("kept", services, "up")
     assert (machine("kept"), version("kept", "web")) == ("n2", "kept")
@@ -86,7 +87,8 @@ def test_a_pulled_image_that_fails_its_own_check_is_rolled_back():
     assert "port 3000, which its image exposes" in compose("checked", services, "up").stderr
     push("checked:1", "bad", Healthcheck=checked("false"), **settings)
     assert "back at its previous version" in compose("checked", services, "up", "--pull", "always", code=1).stderr
-    assert "nothing to change" in compose("checked", services, "up").stdout
+    unchanged = compose("checked", services, "up")
+    assert "nothing to change" in unchanged.stdout and "port 3000" not in unchanged.stderr, unchanged
     assert version("checked", "web") == "good"
     compose("checked", services, "down")
 

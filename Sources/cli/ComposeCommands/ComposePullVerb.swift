@@ -24,7 +24,7 @@ package struct ComposePullVerb: Verb {
     @Argument(help: "Pull only the images of these services.") package var services: [String] = []
     @Flag(help: "Go on after an image that cannot be pulled.")
     package var ignorePullFailures = false
-    @Flag(name: .shortAndLong, help: "Do not list the images.") package var quiet = false
+    @Flag(name: .shortAndLong, help: "Print only warnings and errors.") package var quiet = false
     /// Docker's flag for what this command does anyway.
     @Flag(help: .hidden) package var ignoreBuildable = false
     @OptionGroup package var globalOptions: GlobalOptions
@@ -52,7 +52,7 @@ package struct ComposePullVerb: Verb {
         -> [String: ServiceImage]
     {
         var resolver = try ImageResolver(client)
-        resolver.policy = .always
+        (resolver.policy, resolver.isQuiet) = (.always, quiet)
         guard ignorePullFailures else { return try resolver.resolve(wanted) }
         var found: [String: ServiceImage] = [:]
         for name in wanted.map(\.name).withoutRepeats {

@@ -15,8 +15,9 @@ extension ComposeUpVerb {
         }
         if case let names = plan.addedWithoutVolumes, !names.isEmpty {
             session.note(
-                "what is written in '\(names.joined(separator: "', '"))' is lost at each restart; "
-                    + "give a volume to any service that keeps data")
+                "what is written in '\(names.joined(separator: "', '"))' is lost at each restart"
+                    + (dryRun ? ", unless the image has a VOLUME" : "")
+                    + "; give a volume to any service that keeps data")
         }
         let added = plan.entries.filter { $0.action == "add" }.map(\.service.name)
         if case let names = project.servicesWithoutRestart.filter(added.contains), !names.isEmpty {

@@ -21,9 +21,11 @@ final class DeploymentDisplay {
     }
 
     /// What the deployment waits for.
-    var open: String? {
+    var open: String? { awaited?.text }
+
+    private var awaited: DeploymentProgress.Line? {
         let unfinished = lines.filter { !$0.isDone }
-        return (unfinished.first { $0.state != "waiting" } ?? unfinished.first)?.text
+        return unfinished.first { $0.state != "waiting" } ?? unfinished.first
     }
 
     func show(_ progress: DeploymentProgress) {
@@ -46,9 +48,7 @@ final class DeploymentDisplay {
         if session.terminal.canRedraw, !lines.isEmpty { return draw() }
         guard session.loop.now.since(lastLine) >= DeploymentDisplay.silence else { return }
         print(open ?? "waiting for the leading scheduler")
-        if let slow = lines.first(where: { $0.state == "starting" }),
-            printed.insert(["logs"]).inserted
-        {
+        if let slow = awaited, slow.state == "starting", printed.insert(["logs"]).inserted {
             print("for its output, run 'martlet compose logs \(slow.service)'")
         }
     }

@@ -119,7 +119,7 @@ struct DeploymentDraft {
         let inputs = self.inputs(request.secrets, view)
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
         let conversion = try reporting(session, convert)
-        show(conversion)
+        show(conversion.warnings.map { "warning: \($0)" })
         request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
         request.removesOrphans = removesOrphans
@@ -135,6 +135,8 @@ struct DeploymentDraft {
         let plan = try planned { () throws(PlanRefusal) in
             try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
         }
+        // Notices wait for the images, on which some of them depend.
+        if images != nil { show(conversion.notices(about: isForRun ? [] : plan.changedServices)) }
         try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
         return plan
     }
@@ -156,18 +158,11 @@ struct DeploymentDraft {
         return DeploymentRequest.Service(unit)
     }
 
-    /// Each message is printed once. Notices wait for the images, on which some of them depend, and
-    /// those about a service that is not deployed now are left out.
-    private mutating func show(_ conversion: ComposeConversion) {
-        let notices = images == nil ? [] : conversion.notices.filter(isRelevant).map(\.description)
-        for line in conversion.warnings.map({ "warning: \($0)" }) + notices
-        where printed.insert(line).inserted {
+    /// Each message is printed once.
+    private mutating func show(_ messages: [some CustomStringConvertible]) {
+        for line in messages.map(\.description) where printed.insert(line).inserted {
             session.note(line)
         }
-    }
-
-    private func isRelevant(_ notice: ComposeMessage) -> Bool {
-        notice.service.map { !isForRun && selected.contains($0) } ?? true
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {

@@ -20,6 +20,8 @@ struct ImageResolver {
     var policy: PullPolicy?
     /// Nothing is pulled.
     var isDryRun = false
+    /// Only warnings are printed.
+    var isQuiet = false
     private let client: ProjectClient
     private let view: ClusterView
     private let images: ProjectImages
@@ -102,7 +104,9 @@ struct ImageResolver {
             for next in pulls.prefix(index + ImageResolver.parallel).dropFirst(calls.count) {
                 calls.append(begin(next, for: waiting[next] ?? [], members))
             }
-            session.terminal.show(bar: "pulling \(ServiceImage.shortened(pull.reference))")
+            if !isQuiet {
+                session.terminal.show(bar: "pulling \(ServiceImage.shortened(pull.reference))")
+            }
             let result = calls[index].map { call in Result(catching: call.result) }
             for service in waiting[pull] ?? [] {
                 found[service.image.service] = try image(of: service, pull, result)
@@ -134,7 +138,7 @@ struct ImageResolver {
                     + "'\(name)' are not looked up, because \(reason)")
             return nil
         }
-        if pull.policy == .always || services.contains(where: { $0.otherwise == nil }) {
+        if !isQuiet, pull.policy == .always || services.contains(where: { $0.otherwise == nil }) {
             session.note("\(pull.policy == .never ? "looking for" : "pulling") '\(name)'")
         }
         return PullCall(

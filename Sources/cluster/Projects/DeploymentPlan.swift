@@ -97,6 +97,10 @@ package struct DeploymentPlan {
         try write(request.secrets)
     }
 
+    package var changedServices: Set<String> {
+        Set(entries.filter { $0.action != nil }.map(\.service.name))
+    }
+
     /// For the checks that any change of units must pass.
     package var unitChanges: [UnitChange] {
         entries.filter { $0.action != nil }.map { entry in

@@ -55,7 +55,10 @@ package struct VolumeListVerb: Verb {
         }
         session.print(
             .array(copies.map(\.json)), or: copies.isEmpty ? "no volumes found" : table.text)
-        for copy in copies where copy.isSharedByInstances {
+        for var copy in copies {
+            // The extra instance of an update stays bound after it has gone.
+            copy.units = copy.units.filter(state.shouldRun)
+            guard copy.isSharedByInstances else { continue }
             session.note(
                 "warning: \(Formatting.names(copy.units)) share the \(copy.volume) on '\(copy.machine)'"
                     .printable)

@@ -71,6 +71,11 @@ package struct ComposeConversion: Equatable, Sendable {
     /// What the user should know about how the project runs on a cluster.
     package var notices: [ComposeMessage] = []
     package var warnings: [ComposeMessage] = []
+
+    /// Those about these services, and about no single one.
+    package func notices(about services: Set<String>) -> [ComposeMessage] {
+        notices.filter { $0.service.map(services.contains) ?? true }
+    }
 }
 
 extension ComposeProject {

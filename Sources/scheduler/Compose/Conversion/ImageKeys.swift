@@ -56,9 +56,13 @@ extension ServiceConverter {
                     + "'port' in 'x-martlet' to the one that serves '\(domain.rule)'",
                 at: domain.place)
         }
+        let isKnown = context.inputs.images[service.name]?.name != nil
+        let reason =
+            ports.isEmpty
+            ? isKnown ? "" : ", unless its image exposes another" : ", which its image exposes"
         note(
-            "its domains lead to its port \(port)\(ports.isEmpty ? "" : ", which its image exposes"); "
-                + "for another, set 'port' in 'x-martlet'", node["x-martlet"] ?? node)
+            "its domains lead to its port \(port)\(reason); to choose, set 'port' in 'x-martlet'",
+            node["x-martlet"] ?? node)
         return port
     }
 }
