@@ -94,9 +94,10 @@ import Wire
     @Test func aSwitchDoesNotReplaceADeployment() throws {
         var cluster = TestCluster()
         try cluster.up(services)
-        #expect(throws: PlanRefusal.self) {
+        let refusal = #expect(throws: PlanRefusal.self) {
             try ServiceSwitch(.stop, [], of: "shop", cluster.view, id: 1, at: cluster.now)
         }
+        #expect(String(describing: refusal).contains("martlet compose down"))
     }
 
     @Test func withoutDependenciesOnlyTheNamedServiceIsDeployed() throws {
@@ -135,6 +136,32 @@ import Wire
                 "shop:web.run-1.service", "shop:web.run-2.service",
             ])
         #expect(second.writes.count == 2 && OneOff.isName(second.unit.description))
+    }
+
+    @Test func aCopyHasOnlyTheMountsOfTheDeployedReplica() throws {
+        var cluster = TestCluster()
+        let more = "Volume=own-%i:/a%%b\nVolume=external:/c\nPublishPort=80:80\nUser=7"
+        try cluster.deploy([
+            TestCluster.service("db", count: 2, more), TestCluster.service("web"),
+            TestCluster.service("cache", "ok 0", "Volume=c:/c\n[X-Martlet]\nEphemeral=yes"),
+        ])
+        let (view, services) = (cluster.view, try #require(cluster.record).services)
+        #expect(services.map { view.copyUnits(of: $0, index: nil).count } == [2, 0, 0])
+        #expect(view.copyUnits(of: services[0], index: 3).isEmpty)
+        let copy = try #require(view.copyUnits(of: services[0], index: 2).first)
+        let file = UnitFile(copy.text)
+        #expect(
+            file.settings.filter { $0.key == "Volume" }.map(\.value) == [
+                "own-2:/a%%b", "external:/c",
+            ])
+        #expect(
+            ["User", "PublishPort", "Exec", "ReadOnly"].map { file.value("Container", $0) } == [
+                "7", nil, "-P", "true",
+            ])
+        let run = try OneOffRun(
+            copy, of: "shop", .init([], lease: 5), current().view, isDeployed: true)
+        #expect(run.unit.description == "shop:db.run-1.service")
+        #expect(run.writes.count == 1, "the project gets no volume by it")
     }
 
     @Test func aRunIsReadyWhenItsOwnFileHasStarted() throws {

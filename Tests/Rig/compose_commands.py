@@ -8,7 +8,7 @@ import termios
 
 from clusters import TWO_WITH_REGISTRY
 from compose_units import SERVE, WAIT, compose, create
-from image_nodes import main, node, rig, slow, until
+from image_nodes import main, needs, node, rig, slow, until
 from releases import FOLDER, command, martlet, problem_kinds, query, sh, signal_cli
 from volume_copies import home, rows
 
@@ -22,7 +22,7 @@ COUNT = ["sh", "-c", "trap exit TERM; echo >>/data/runs; sync; echo running; sle
 
 def cleanup():
     for project in query("compose", "ls", "--all"):
-        if project["project"] in ("daily", "ended", "team"):
+        if project["project"] in ("daily", "ended", "idle", "team"):
             martlet("compose", "-p", project["project"], "down", "--volumes", "--yes")
 
 
@@ -77,6 +77,7 @@ def test_a_project_is_set_up_and_looked_after():
     assert compose(folder, "exec", *options, "app", "sh", "-c", script).stdout == "flag file /tmp 0\n"
     assert "no user 'ann'" in compose(folder, "exec", "-u", "ann", "app", "id", code=126).stderr
     assert "no program 'tar'" in compose(folder, "exec", "app", "tar", code=127).stderr
+    assert "no directory '/none'" in compose(folder, "exec", "-w", "/none", "app", "id", code=126).stderr
     assert "Started" in compose(folder, "logs", "--since", "1h", "-t", "app").stdout
     assert compose(folder, "logs", "--since", "2100-01-01", "app").stdout == ""
     until("only the service has the volume", lambda: rows("daily_data")[0]["units"] == ["daily:app.service"])
@@ -92,12 +93,17 @@ def test_a_project_is_set_up_and_looked_after():
 
     compose(folder, "stop")
     assert compose(folder, "ps", "-q").stdout == "" and sh("n2", "podman ps --quiet --filter name=daily") == ""
+    # At this size, tar's padding is in a block that podman does not read.
+    (folder / "padded").write_bytes(data[:30_000])
+    compose(folder, "cp", folder / "padded", "app:/scratch")
     martlet("health", "--wait", "--timeout", "60s")
     compose(folder, "start", "app")
+    assert compose(folder, "exec", "app", "wc", "-c", "/scratch/padded").stdout == "30000 /scratch/padded\n"
     assert json.loads(compose(folder, "ls", "--format", "json").stdout) == [{"Name": "daily", "Status": "running(2)"}]
 
 
 @slow
+@needs(test_a_project_is_set_up_and_looked_after)
 def test_restart_and_the_flags_of_up():
     folder = FOLDER / "daily"
 
@@ -108,6 +114,7 @@ def test_restart_and_the_flags_of_up():
         before = identity()
         compose(folder, *words)
         assert identity() != before, words
+    assert compose(folder, "run", "db", "wget", "-qO-", "db").stdout == "db\n"
     compose(folder, "stop", "-t", "1", "db")
     compose(folder, "up", "--scale", "db=2")
     assert compose(folder, "ps", "-q", "db").stdout == "daily:db@1.service\ndaily:db@2.service\n"
@@ -117,11 +124,38 @@ def test_restart_and_the_flags_of_up():
     compose(folder, "cp", "db:/tmp/.", folder / "tree")
     assert (folder / "tree" / "other").read_text() == "sesame"
     archive = subprocess.check_output(line(folder, "cp", "app:/data/copy", "-"), stdin=subprocess.DEVNULL)
+    with open("/dev/full", "w") as full:
+        words = line(folder, "cp", "app:/data/copy", "-")
+        done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=full, stderr=subprocess.PIPE)
+    assert done.returncode == 1 and b"no space left" in done.stderr, done
     subprocess.run(line(folder, "cp", "-", "app:/scratch"), input=archive, check=True)
     assert compose(folder, "exec", "app", "cat", "/scratch/copy/other").stdout == "sesame"
 
 
 @slow
+def test_a_stopped_service_is_copied_from_what_was_deployed():
+    mounts = ["/own", "./site:/site"]
+    keys = {"command": WAIT, "scale": 2, "volumes": mounts, "healthcheck": {"test": "true"}}
+    folder = create("idle", {"app": keys}, {"site/page": "old", "new": "new"})
+    compose(folder, "up")
+    compose(folder, "exec", "--index", "2", "app", "sh", "-c", "echo second >/own/row")
+    compose(folder, "stop")
+    (folder / "compose.yaml").write_text(json.dumps({"name": "idle", "services": {"app": {"image": "none"}}}))
+    compose(folder, "cp", "--index", "2", "app:/own", folder / "back")
+    assert (folder / "back" / "row").read_text() == "second\n"
+    assert "does not exist" in compose(folder, "cp", "app:/own/row", folder, code=1).stderr
+    assert "read-only" in compose(folder, "cp", folder / "new", "app:/etc", code=1).stderr
+    assert "read-only" in compose(folder, "cp", folder / "new", "app:/run", code=1).stderr
+    compose(folder, "cp", folder / "new", "app:/own")
+    compose(folder, "cp", "--index", "1", folder / "new", "app:/site/page")
+    assert leftovers() == []
+    compose(folder, "start")
+    assert compose(folder, "exec", "--index", "1", "app", "cat", "/own/new", "/site/page").stdout == "newnew"
+    assert compose(folder, "exec", "--index", "2", "app", "cat", "/own/new").stdout == "new"
+
+
+@slow
+@needs(test_a_project_is_set_up_and_looked_after)
 def test_a_terminal_reaches_the_container():
     for verb in ("run", "exec"):
         ours, theirs = pty.openpty()

@@ -20,6 +20,26 @@ import Wire
         }.json
     }
 
+    @Test(arguments: [
+        ("tool", "", ""), ("./tool", "/bin", ""), ("/proc/self/exe", "", ""),
+        ("none", "", "MissingProgram()"), ("./tool", "", "MissingProgram()"),
+        ("/bin", "", "MissingProgram()"), ("notes", "", "'notes' is not executable"),
+        ("tool", "/none", "it has no directory '/none'"),
+    ])
+    func whatCannotStartIsNamed(program: String, directory: String, fault: String) throws {
+        let modes: [String: UInt32] = [
+            "/app": 0o040755, "/bin": 0o040755, "/sbin/tool": 0o100644, "/bin/tool": 0o100755,
+            "/bin/./tool": 0o100755, "/bin/notes": 0o100644,
+        ]
+        let ticket = CallTicket(directory: directory, environment: ["PATH=/sbin:/bin"])
+        let process = try ContainerProcess(
+            JSON(parsing: Array(Self.own.utf8)), command: [program], ticket
+        ) { _ in "" }
+        var found = ""
+        do { try process.checkStart { modes[$0] } } catch { found = "\(error)" }
+        #expect(found == fault)
+    }
+
     @Test func aCommandHasTheContainersSettings() throws {
         let plain = try process(CallTicket())
         #expect(plain["cwd"]?.text == "/app" && plain["args"]?.line == #"["id"]"#)
@@ -71,5 +91,14 @@ import Wire
         let copy = try? FileCopy(
             words[0], PathKind(rawValue: words[1])!, to: words[2], PathKind(rawValue: words[3])!)
         #expect(copy.map { "\($0.directory) \($0.name ?? "*")" } == answer)
+    }
+
+    @Test func unreadPaddingIsNoFailure() {
+        let (pipe, full) = ("io: read/write on closed pipe", "copying to container: no space left")
+        let failure = { FileCopy.failure(code: 125, message: $0) }
+        #expect(failure("Error: 1 error occurred:; \\t* \(pipe)") == nil)
+        #expect(failure("Error: 1 error occurred:; \\t* \(full)") == full)
+        #expect(failure("Error: 2 errors occurred:; \\t* \(pipe); \\t* \(full)") != nil)
+        #expect(failure("") == "" && FileCopy.failure(code: 0, message: "a warning") == nil)
     }
 }

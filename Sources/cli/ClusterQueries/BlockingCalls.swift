@@ -32,4 +32,19 @@ package final class BlockingCalls {
         while !loop.run(for: .seconds(3_600), until: { isDone }) {}
         return try call.result!.get()
     }
+
+    /// Returns a function that gives the archive's next bytes, and none at its end.
+    package func archiveReader(from input: Int32) -> () throws(CommandError) -> [UInt8] {
+        var isFirst = true
+        return { [self] () throws(CommandError) in
+            switch try run({ Descriptor.read(from: input, limit: 1 << 20) }) {
+            case .failure(let reason): throw .failed("cannot read the archive: \(reason.message)")
+            case .success(let bytes):
+                guard !exchange(&isFirst, with: false) || !bytes.isEmpty else {
+                    throw .failed("the archive is empty")
+                }
+                return bytes
+            }
+        }
+    }
 }

@@ -1,7 +1,9 @@
 package import Base
 package import ClusterModel
 package import CommandBase
+internal import EventLoop
 package import Tickets
+package import UnitFiles
 
 /// Runs commands on a machine, as `martlet machine shell` does.
 package struct MachineShell {
@@ -37,5 +39,26 @@ package struct MachineShell {
             guard receive(bytes) else { throw .failed("the transfer was stopped") }
         }
         return try call.exit()
+    }
+
+    /// Starts the container of a unit that waits for its client, and stops it after `body`.
+    package func keepContainer(of unit: UnitName, during body: () throws(CommandError) -> Void)
+        throws(CommandError)
+    {
+        let (limit, pause) = (Instant.Span.seconds(120), Instant.Span.milliseconds(200))
+        let call = try ShellCall([], .container(unit, .attach), on: self, silence: limit)
+        defer { withExtendedLifetime(call) {} }
+        let deadline = session.loop.now + limit
+        while true {
+            if session.loop.run(for: pause, until: { call.hasEnded }) {
+                try call.finish()
+                throw .failed("the container of '\(unit)' has ended too early")
+            }
+            let probe = try run(["/"], as: .container(unit, .stat), silence: limit) { _ in true }
+            guard probe.code != 0 else { return try body() }
+            guard session.loop.now < deadline else {
+                throw .failed("the container of '\(unit)' has not started: \(probe.message)")
+            }
+        }
     }
 }

@@ -68,12 +68,14 @@ package final class RemoteCommand {
 
     private func leave() throws(CommandError) {
         end()
-        guard let outcome else {
+        if outcome == nil {
             remoteCall?.cancel()
             // The cancellation still has to be sent.
             _ = session.loop.run(for: .milliseconds(50)) { false }
-            throw CommandError(.exited(130), "")
         }
+        // A closed pipe has no reason, and counts as an interruption.
+        if session.terminal.writeError?.isEmpty == false { try session.finish() }
+        guard let outcome else { throw CommandError(.exited(130), "") }
         switch outcome {
         case .success(0): return
         case .success(let code): throw CommandError(.exited(Int32(truncatingIfNeeded: code)), "")
@@ -94,7 +96,8 @@ package final class RemoteCommand {
 
     private func show(_ output: MachineOutput) {
         let terminal = session.terminal
-        if !output.output.isEmpty, terminal.out.write(output.output) != nil { hasLeft = true }
+        terminal.relay(output.output)
+        if terminal.writeError != nil { hasLeft = true }
         if !output.errors.isEmpty { _ = terminal.err.write(output.errors) }
     }
 

@@ -39,6 +39,8 @@ final class ShellCall {
 
     deinit { call?.cancel() }
 
+    var hasEnded: Bool { outcome != nil }
+
     private func wait(until isReady: () -> Bool) throws(CommandError) {
         guard shell.session.loop.run(for: silence, until: { outcome != nil || isReady() }) else {
             throw .failed("'\(shell.machine)' has not finished in time. Try a longer --timeout")

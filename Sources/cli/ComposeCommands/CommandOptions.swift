@@ -46,15 +46,20 @@ package struct CommandOptions: ParsableArguments {
 }
 
 extension ProjectClient {
-    /// The replicas that run, or the one with this number. Throws if there is none.
+    /// The replicas that run, or the one with this number.
     func replicas(of service: String, index: Int?, in view: ClusterView) throws(CommandError)
         -> [(unit: UnitName, machine: String)]
     {
-        let running = try services([service], in: view).flatMap(view.runningInstances).filter {
+        try services([service], in: view).flatMap(view.runningInstances).filter {
             index == nil || Int($0.unit.instance ?? "1") == index
         }
-        guard running.isEmpty else { return running }
+    }
+
+    func notRunning(_ service: String, index: Int?, in view: ClusterView) -> CommandError {
         let subject = index.map { "replica \($0) of " } ?? ""
-        throw .failed("\(subject)'\(service)' is not running. Try 'martlet compose ps'")
+        let cause = (try? services([service], in: view))?.first.flatMap(view.trouble)
+        return .failed(
+            "\(subject)'\(service)' is not running"
+                + (cause.map { ": \($0.printable)" } ?? ". Try 'martlet compose ps'"))
     }
 }

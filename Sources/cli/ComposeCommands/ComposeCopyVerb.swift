@@ -17,10 +17,11 @@ package struct ComposeCopyVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "cp", "Copy files between a service's running containers and this computer.",
+            "cp", "Copy files between a service's containers and this computer.",
             more: """
                 One of the paths is SERVICE:PATH, and the other may be '-' for a tar archive on \
-                standard input or output. What is not copied into a volume is lost at the next restart.
+                standard input or output. What is not copied into a volume is lost at the next \
+                restart. A service that does not run has only its volumes and its image.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
@@ -39,6 +40,7 @@ package struct ComposeCopyVerb: Verb {
 
     /// A path in one container.
     private struct Remote {
+        let service: String
         let unit: UnitName
         let shell: MachineShell
         let path: String
@@ -49,8 +51,12 @@ package struct ComposeCopyVerb: Verb {
         ) throws(CommandError) {
             let exit = try shell.run(
                 [path], as: .container(unit, action), send: send, receive: receive)
-            guard exit.code != 0 else { return }
-            throw .failed("cannot copy '\(path.printable)' of '\(unit)': \(exit.message)")
+            guard let reason = FileCopy.failure(code: exit.code, message: exit.message) else {
+                return
+            }
+            throw .failed(
+                "cannot copy \(action == .write ? "to" : "from") '\(path.printable)' of '\(service)': "
+                    + reason)
         }
 
         func kind() throws(CommandError) -> PathKind {
@@ -63,12 +69,12 @@ package struct ComposeCopyVerb: Verb {
             return PathKind(rawValue: String(decoding: output, as: UTF8.self)) ?? .special
         }
 
-        /// The archive is on our standard input or output.
-        func stream(_ action: Ticket.ContainerAction) throws(CommandError) {
+        /// The archive goes to our standard output.
+        func print() throws(CommandError) {
             let remote = try RemoteCommand(
-                shell.session, "copy files of '\(unit)'", on: shell.machine, shell.view,
+                shell.session, "copy files of '\(service)'", on: shell.machine, shell.view,
                 wantsTerminal: false)
-            try remote.run(.container(unit, action), [path])
+            try remote.run(.container(unit, .read), [path])
         }
     }
 
@@ -82,19 +88,33 @@ package struct ComposeCopyVerb: Verb {
         let client = ProjectClient(try project.name(session), session)
         let view = try client.read()
         let replicas = try client.replicas(of: service, index: index, in: view)
-        guard source != "-" || replicas.count == 1 else {
+        let idle = try client.services([service], in: view).flatMap {
+            replicas.isEmpty ? view.copyUnits(of: $0, index: index) : []
+        }
+        let count = replicas.count + idle.count
+        guard count > 0 else { throw client.notRunning(service, index: index, in: view) }
+        guard source != "-" || count == 1 else {
             throw .usage("standard input can go to only one replica. Add --index")
         }
-        for (unit, machine) in from == nil ? replicas : [replicas[0]] {
-            try planned { () throws(PlanRefusal) in
-                try view.requireContainerCalls(on: machine, for: "cp")
-            }
-            let remote = Remote(unit: unit, shell: MachineShell(machine, view, session), path: path)
+        let copy = { (unit: UnitName, shell: MachineShell) throws(CommandError) in
+            let remote = Remote(service: service, unit: unit, shell: shell, path: path)
             do {
                 try from == nil ? send(to: remote) : fetch(from: remote)
             } catch {
                 throw error as? CommandError ?? .failed("\(error)".printable)
             }
+        }
+        for (unit, machine) in replicas.prefix(from == nil ? count : 1) {
+            try planned { () throws(PlanRefusal) in
+                try view.requireContainerCalls(on: machine, for: "cp")
+            }
+            try copy(unit, MachineShell(machine, view, session))
+        }
+        if !idle.isEmpty {
+            session.note("'\(service)' is not running, so it has only its volumes and its image")
+        }
+        for unit in idle.prefix(from == nil ? count : 1) {
+            try OneOffSession(client).pause(unit, during: copy)
         }
     }
 
@@ -112,7 +132,11 @@ package struct ComposeCopyVerb: Verb {
     }
 
     private func send(to remote: Remote) throws {
-        guard source != "-" else { return try remote.stream(.write) }
+        guard source != "-" else {
+            let session = remote.shell.session
+            let next = BlockingCalls(session).archiveReader(from: session.terminal.input)
+            return try remote.call(.write, remote.path, send: next)
+        }
         let kind = ComposeCopyVerb.kind(of: source, following: followLink)
         let copy = try FileCopy(source, kind, to: remote.path, remote.kind())
         let next = try CopyArchive.pack(
@@ -122,7 +146,7 @@ package struct ComposeCopyVerb: Verb {
     }
 
     private func fetch(from remote: Remote) throws {
-        guard destination != "-" else { return try remote.stream(.read) }
+        guard destination != "-" else { return try remote.print() }
         let (kind, present) = (
             try remote.kind(), ComposeCopyVerb.kind(of: destination, following: true)
         )

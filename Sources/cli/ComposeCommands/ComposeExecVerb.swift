@@ -37,7 +37,8 @@ package struct ComposeExecVerb: Verb {
         let ticket = try options.ticket(session)
         let client = ProjectClient(try project.name(session), session)
         let view = try client.read()
-        let (unit, machine) = try client.replicas(of: service, index: index, in: view)[0]
+        guard let (unit, machine) = try client.replicas(of: service, index: index, in: view).first
+        else { throw client.notRunning(service, index: index, in: view) }
         if ticket != CallTicket() {
             try planned { () throws(PlanRefusal) in
                 try view.requireContainerCalls(on: machine, for: "exec -u, -w or -e")

@@ -44,7 +44,10 @@ package struct ComposeListVerb: Verb {
                     + [machines.isEmpty ? "-" : machines])
         }
         let images = ProjectImages(of: client.name, view)
-        for (service, _) in rows {
+        for (service, application) in rows {
+            if application?.state == "pending", let cause = view.trouble(of: service) {
+                session.note(cause.printable)
+            }
             guard let next = images.next(for: service.name) else { continue }
             session.note(
                 "the tag of '\(service.name)' has moved; 'martlet compose up' deploys "

@@ -27,9 +27,45 @@ struct OneOffSession {
     func perform(_ request: ComposeRun, _ draft: inout DeploymentDraft, wantsTerminal: Bool)
         throws(CommandError)
     {
-        let (what, store, asked) = (
-            "run '\(request.service)'", try session.client(), session.loop.now
-        )
+        let what = "run '\(request.service)'"
+        try hold(what) { (lease, view) throws(CommandError) in
+            let secrets = OneOffRun.Secrets(draft.secrets, lease: lease)
+            let service = try draft.unit(for: request, secrets: secrets.names, view)
+            return try planned { () throws(PlanRefusal) in
+                try OneOffRun(service, of: client.name, secrets, view)
+            }
+        } during: { (unit, shell) throws(CommandError) in
+            let remote = try RemoteCommand(
+                session, what, on: shell.machine, shell.view, wantsTerminal: wantsTerminal)
+            do throws(CommandError) { try remote.run(.container(unit, .attach), []) } catch {
+                guard error.hasMessage else { throw error }
+                throw .failed(
+                    error.message + ". The command may have run in part, and is not repeated")
+            }
+        }
+    }
+
+    /// Calls `body` while the container of one of `ClusterView.copyUnits` runs.
+    func pause(
+        _ service: DeploymentRequest.Service,
+        during body: (UnitName, MachineShell) throws(CommandError) -> Void
+    ) throws(CommandError) {
+        try hold("reach the volumes of '\(service.name)'") { (lease, view) throws(CommandError) in
+            try planned { () throws(PlanRefusal) in
+                try OneOffRun(
+                    service, of: client.name, .init([], lease: lease), view, isDeployed: true)
+            }
+        } during: { (unit, shell) throws(CommandError) in
+            try shell.keepContainer(of: unit) { () throws(CommandError) in try body(unit, shell) }
+        }
+    }
+
+    /// `plan` gets the lease. `body` is called once the machine waits for its client.
+    private func hold(
+        _ what: String, plan: (Int64, ClusterView) throws(CommandError) -> OneOffRun,
+        during body: (UnitName, MachineShell) throws(CommandError) -> Void
+    ) throws(CommandError) {
+        let (store, asked) = (try session.client(), session.loop.now)
         let lease: LeaseGrantResponse = try session.call(what) {
             $0.grant(
                 LeaseGrantRequest(ttl: OneOffSession.leaseSeconds), session.retryPolicy, then: $1)
@@ -42,23 +78,13 @@ struct OneOffSession {
             keeper.close()
             release(lease.id, run, store)
         }
-        let secrets = OneOffRun.Secrets(draft.secrets, lease: lease.id)
         try session.commit(what) { () throws(CommandError) in
-            let view = try client.read()
-            let service = try draft.unit(for: request, secrets: secrets.names, view)
-            run = try planned { () throws(PlanRefusal) in
-                try OneOffRun(service, of: client.name, secrets, view)
-            }
+            run = try plan(lease.id, client.read())
             return run?.writes ?? []
         }
         guard let run else { return }
         let (machine, view) = try awaitMachine(of: run, what)
-        let remote = try RemoteCommand(
-            session, what, on: machine, view, wantsTerminal: wantsTerminal)
-        do { try remote.run(.container(run.unit, .attach), []) } catch {
-            guard error.hasMessage else { throw error }
-            throw .failed(error.message + ". The command may have run in part, and is not repeated")
-        }
+        try body(run.unit, MachineShell(machine, view, session))
     }
 
     private func awaitMachine(of run: OneOffRun, _ what: String) throws(CommandError)

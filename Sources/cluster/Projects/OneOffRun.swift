@@ -41,10 +41,10 @@ package struct OneOffRun {
     private let desired: UnitWish
     private let spec: UnitSpec
 
-    /// `service` has the text for this run.
+    /// `service` has the text for this run. With `isDeployed`, its volumes have their owners already.
     package init(
         _ service: DeploymentRequest.Service, of project: String, _ secrets: Secrets,
-        _ view: ClusterView
+        _ view: ClusterView, isDeployed: Bool = false
     ) throws(PlanRefusal) {
         try view.requireOneOffSupport(in: project)
         unit = try OneOffRun.freeName(beside: service.unit, view)
@@ -60,6 +60,7 @@ package struct OneOffRun {
             if let value = secrets.values[name] { add(keys.secret(name), value, secrets.lease) }
         }
         add(SystemKeys.units + unit.description.utf8, desired.encoded, secrets.lease)
+        guard !isDeployed else { return }
         // The project owns the volumes that the run creates, so that `down --volumes` finds them.
         var record = view.projects[project] ?? ProjectRecord(phase: .deployed)
         let known = record.volumes

@@ -144,6 +144,12 @@ extension ClusterView {
         }
     }
 
+    /// Why the service is not healthy; nil if it is, or if that is not known.
+    package func trouble(of service: ProjectService) -> String? {
+        let detail = ServiceJudge(self).status(of: service).detail
+        return detail.isEmpty ? nil : detail
+    }
+
     /// What "healthy" does not say of a job or a one-off: that it is still running or, if the
     /// operator has named it, how it has ended.
     package func runNote(on service: ProjectService, isNamed: Bool) -> String? {

@@ -23,8 +23,13 @@ package struct ServiceSwitch {
     ) throws(PlanRefusal) {
         record = view.projects[project] ?? ProjectRecord(phase: .deployed)
         guard !record.isActive else {
+            let other =
+                action == .stop && record.phase != .removing
+                ? ", or stop all services now with 'martlet compose down', which keeps the volumes"
+                : ""
             throw .failed(
-                "cannot \(action) services of '\(project)': \(record.summary). Wait for that")
+                "cannot \(action) services of '\(project)': \(record.summary). Wait for that\(other)"
+            )
         }
         try view.requireProjectSupport()
         let (keys, judge) = (ProjectKeys(project: project), ServiceJudge(view))

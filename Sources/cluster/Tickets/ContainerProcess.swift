@@ -10,6 +10,9 @@ package struct ContainerProcess {
         package let description: String
     }
 
+    /// The program is missing, for which a shell exits with 127.
+    package struct MissingProgram: Error {}
+
     package private(set) var json: JSON
 
     /// `read` returns a file of the container, and is called only if the ticket names a user.
@@ -29,17 +32,30 @@ package struct ContainerProcess {
 
     private var variables: [String] { json["env"]?.items?.compactMap(\.text) ?? [] }
 
-    /// Where the runtime looks for the program.
-    package var programPaths: [String] {
+    /// Throws if the runtime could not start it. That would exit with 255, which a script cannot tell
+    /// from the command's own failure. `mode` is that of stat(2) in the container, or nil without a file.
+    package func checkStart(mode: (String) -> UInt32?) throws {
         let (name, directory) = (json["args"]?.items?.first?.text ?? "", json["cwd"]?.text ?? "/")
+        let paths = programPaths(of: name).map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
+        // The container's /proc has no "self" for the caller.
+        guard !([directory] + paths).contains(where: { $0.hasPrefix("/proc/") }) else { return }
+        guard PathKind(mode: mode(directory)) == .directory else {
+            throw Fault(description: "it has no directory '\(directory)'")
+        }
+        let files = paths.compactMap(mode).filter { PathKind(mode: $0) == .file }
+        guard !files.isEmpty else { throw MissingProgram() }
+        guard files.contains(where: { $0 & 0o111 != 0 }) else {
+            throw Fault(description: "'\(name)' is not executable")
+        }
+    }
+
+    /// Where the runtime looks for the program.
+    private func programPaths(of name: String) -> [String] {
+        guard !name.contains("/") else { return [name] }
         let search = variables.last { $0.hasPrefix("PATH=") }?.dropFirst("PATH=".count) ?? ""
-        let paths =
-            name.contains("/")
-            ? [name]
-            : search.split(separator: ":", omittingEmptySubsequences: false).map {
-                "\($0.isEmpty ? "." : $0)/\(name)"
-            }
-        return paths.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
+        return search.split(separator: ":", omittingEmptySubsequences: false).map {
+            "\($0.isEmpty ? "." : $0)/\(name)"
+        }
     }
 
     private mutating func set(_ name: String, _ value: JSON) {

@@ -49,6 +49,16 @@ package struct FileCopy: Equatable, Sendable {
         (directory, name) = (parent, last)
     }
 
+    /// Why `podman cp` has failed, from its output as one line; nil if it has copied everything. It
+    /// stops reading at the archive's end marker, and may then complain that it cannot pass on the
+    /// padding. A real failure is listed beside that complaint.
+    package static func failure(code: UInt32, message: String) -> String? {
+        let start = "Error: 1 error occurred:"
+        let reason =
+            message.hasPrefix(start) ? message.drop { $0 != "*" }.dropFirst(2) : message[...]
+        return code == 0 || reason == "io: read/write on closed pipe" ? nil : String(reason)
+    }
+
     private static func split(_ path: String) -> (parent: String, name: String) {
         let parts = path.split(separator: "/")
         let parent = (path.hasPrefix("/") ? "/" : "") + parts.dropLast().joined(separator: "/")

@@ -82,9 +82,11 @@ package struct UnitFile: Equatable, Sendable {
     }
 
     /// The `[X-Service]` sections alone, in the syntax of a unit file.
-    package var serviceSections: String {
+    package var serviceSections: String { UnitFile.text(of: settings.filter(\.isServiceOption)) }
+
+    package static func text(of settings: [Setting]) -> String {
         var (text, section) = ("", "")
-        for setting in settings where setting.isServiceOption {
+        for setting in settings {
             if setting.section != section { text += "[\(setting.section)]\n" }
             section = setting.section
             // The blank keeps a final backslash from continuing the line.

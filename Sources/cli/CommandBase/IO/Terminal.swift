@@ -81,6 +81,12 @@ package final class Terminal {
         write(out.isTerminal ? Array(TerminalText.escape(bytes, keepingLayout: true).utf8) : bytes)
     }
 
+    /// Passes on the output of another program at once, and exactly also on a terminal.
+    package func relay(_ bytes: [UInt8]) {
+        write(bytes)
+        flush()
+    }
+
     /// Prints JSON, or a part of it. JSON's own escapes keep its meaning on a terminal.
     package func print(json bytes: [UInt8]) {
         guard out.isTerminal else { return write(bytes) }

@@ -133,17 +133,7 @@ package struct VolumeImportVerb: Verb {
             throw .usage("name an archive, or pipe one in")
         }
         let input = try path.map(Descriptor.openToRead) ?? session.terminal.input
-        let blocking = BlockingCalls(session)
-        var isEmpty = true
-        return { _ throws(CommandError) in
-            switch try blocking.run({ Descriptor.read(from: input, limit: 1 << 20) }) {
-            case .failure(let reason): throw .failed("cannot read the archive: \(reason.message)")
-            case .success(let bytes):
-                guard !exchange(&isEmpty, with: false) || !bytes.isEmpty else {
-                    throw .failed("the archive is empty")
-                }
-                return bytes
-            }
-        }
+        let next = BlockingCalls(session).archiveReader(from: input)
+        return { _ throws(CommandError) in try next() }
     }
 }

@@ -38,9 +38,9 @@ struct ExecSupervisor {
         guard mode == .enteringContainer || mode == .onHost else { return nil }
         let container = mode == .enteringContainer && target.isUnit ? target.container : nil
         defer { if let container { try? SmallFile.remove(container.processFile) } }
-        do { if let container { try target.enter(container) } } catch is UnitContainer
-            .MissingProgram
-        {
+        do {
+            if let container { try target.enter(container) }
+        } catch is ContainerProcess.MissingProgram {
             return ExecTarget.fail("the container has no program '\(target.command[0])'", 127)
         } catch {
             return ExecTarget.fail("cannot enter the container: \(error)", 126)

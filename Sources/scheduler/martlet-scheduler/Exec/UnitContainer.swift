@@ -7,9 +7,6 @@ import Wire
 
 /// The running container of a unit, as the arguments of its monitor describe it.
 struct UnitContainer {
-    /// The runtime would exit with 255, which a script cannot tell from the command's own failure.
-    struct MissingProgram: Error {}
-
     /// The process ID of conmon.
     let monitor: Int32
     let id: String
@@ -43,11 +40,8 @@ struct UnitContainer {
         let bytes = try SmallFile.read(bundle + "/config.json", limit: UnitContainer.fileLimit)
         let process = try ContainerProcess(
             try JSON(parsing: bytes)["process"] ?? .null, command: command, ticket, read: text)
-        // The container's /proc has no "self" for this process.
-        let exists = { (path: String) in path.hasPrefix("/proc/") || PathKind(of: path) == .file }
-        if (try? inRoot { process.programPaths.contains(where: exists) }) == false {
-            throw MissingProgram()
-        }
+        // If the root cannot be entered from here, the runtime still may.
+        try (try? inRoot { Result { try process.checkStart(mode: mode) } })?.get()
         let file = try FileDescriptor(
             opening: processFile, O_WRONLY | O_CREAT | O_TRUNC, mode: 0o600)
         try file.writeAll(Array(process.json.line.utf8))
@@ -57,13 +51,13 @@ struct UnitContainer {
     /// Empty unless the container has a regular file there.
     private func text(at path: String) throws -> String {
         try inRoot {
-            guard PathKind(of: path) == .file else { return "" }
+            guard PathKind(mode: mode(of: path)) == .file else { return "" }
             let file = try FileDescriptor(opening: path, O_RDONLY | O_NONBLOCK)
             return String(decoding: try file.readAll(limit: UnitContainer.fileLimit), as: UTF8.self)
         }
     }
 
-    func kind(of path: String) throws -> PathKind { try inRoot { PathKind(of: path) } }
+    func kind(of path: String) throws -> PathKind { try inRoot { PathKind(mode: mode(of: path)) } }
 
     /// Runs `body` in the container's root directory, so that no link leads to the machine's files.
     private func inRoot<Value>(_ body: () throws -> Value) throws -> Value {
@@ -80,9 +74,7 @@ struct UnitContainer {
     }
 }
 
-extension PathKind {
-    fileprivate init(of path: String) {
-        var facts = stat()
-        self.init(mode: unsafe stat(path, &facts) == 0 ? facts.st_mode : nil)
-    }
+private func mode(of path: String) -> UInt32? {
+    var facts = stat()
+    return unsafe stat(path, &facts) == 0 ? facts.st_mode : nil
 }
