@@ -23,6 +23,7 @@ package final class RemoteCommand {
     private var resized: Signals?
     private var detachment = DetachSequence()
     private var hasLeft = false
+    private var unwritten: [MachineOutput] = []
 
     package init(
         _ session: CommandContext, _ what: String, on machine: String, _ view: ClusterView,
@@ -54,14 +55,20 @@ package final class RemoteCommand {
         defer { interrupt.close() }
         let call = TicketedCall(
             client, to: address, purpose, on: machine, ticket, hasTerminal ? window : nil,
-            onOutput: { [weak self] in self?.show($0) }, then: { [weak self] in self?.outcome = $0 }
+            onOutput: { [weak self] in self?.unwritten.append($0) },
+            then: { [weak self] in self?.outcome = $0 }
         )
         self.remoteCall = call
+        call.holdsCredit = true
         call.onStart = { [weak self] in self?.begin() }
         interrupt.onCome = { [weak self, unowned interrupt] in self?.pass(interrupt.number) }
         defer { end() }
-        while outcome == nil, !hasLeft {
-            _ = session.loop.run(for: .seconds(3_600)) { self.outcome != nil || self.hasLeft }
+        let blocking = BlockingCalls(session)
+        while outcome == nil || !unwritten.isEmpty, !hasLeft {
+            _ = session.loop.run(for: .seconds(3_600)) {
+                self.outcome != nil || self.hasLeft || !self.unwritten.isEmpty
+            }
+            if !unwritten.isEmpty { call.call?.consume { write(through: blocking) } }
         }
         try leave()
     }
@@ -73,9 +80,12 @@ package final class RemoteCommand {
             // The cancellation still has to be sent.
             _ = session.loop.run(for: .milliseconds(50)) { false }
         }
-        // A closed pipe has no reason, and counts as an interruption.
-        if session.terminal.writeError?.isEmpty == false { try session.finish() }
-        guard let outcome else { throw CommandError(.exited(130), "") }
+        // A closed pipe has no reason. It interrupts the command, unless that has ended.
+        let writeError = session.terminal.writeError
+        if writeError?.isEmpty == false { try session.finish() }
+        guard let outcome, unwritten.isEmpty || writeError != nil else {
+            throw CommandError(.exited(130), "")
+        }
         switch outcome {
         case .success(0): return
         case .success(let code): throw CommandError(.exited(Int32(truncatingIfNeeded: code)), "")
@@ -94,11 +104,18 @@ package final class RemoteCommand {
 
     // MARK: Input and output
 
-    private func show(_ output: MachineOutput) {
-        let terminal = session.terminal
-        terminal.relay(output.output)
-        if terminal.writeError != nil { hasLeft = true }
-        if !output.errors.isEmpty { _ = terminal.err.write(output.errors) }
+    /// The reader may be slow. Our leases and connections must stay alive meanwhile.
+    private func write(through blocking: BlockingCalls) {
+        let (terminal, parts) = (session.terminal, exchange(&unwritten, with: []))
+        let failure = try? blocking.run { [out = terminal.out, err = terminal.err] () -> String? in
+            for part in parts {
+                if !part.output.isEmpty, let reason = out.write(part.output) { return reason }
+                if !part.errors.isEmpty { _ = err.write(part.errors) }
+            }
+            return nil
+        }
+        terminal.record(writeError: failure)
+        if failure != nil { hasLeft = true }
     }
 
     private func begin() {

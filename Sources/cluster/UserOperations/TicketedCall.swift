@@ -19,6 +19,8 @@ package final class TicketedCall {
     package private(set) var call: MachineCall?
     private var pending: MachineCall?
     package var onStart: () -> Void = {}
+    /// See `MachineConnection.call`. Set it before the loop runs.
+    package var holdsCredit = false
 
     /// Starts the call described by `ticket`, whose secret is generated here. `then` receives the
     /// command's exit code.
@@ -58,7 +60,7 @@ package final class TicketedCall {
 
     private func startCall(_ request: MachineCallRequest) {
         pending = connection.call(
-            request,
+            request, holdsCredit: holdsCredit,
             onOutput: { [weak self] output in
                 guard let self else { return }
                 if call == nil {

@@ -83,7 +83,8 @@ extension ClientFailure {
             "no response within \(ClientFailure.seconds(span))"
                 + (because.map { ": \($0)" } ?? "") + doubt(mayHaveHappened)
         case .lost(let address, let why):
-            "the connection to \(address) was lost: \(why)" + doubt(true)
+            "the connection to \(address) was lost: "
+                + why.trimmingPrefix("lost the connection to \(address): ") + doubt(true)
         case .badAnswer(let address, let why):
             "\(address) sent an invalid response: \(why)"
         case .tooManyCalls: "too many pending requests; the limit is \(Limits.calls)"

@@ -48,20 +48,25 @@ package final class MachineConnection {
     }
 
     /// Executes a ticket. The first call of `onOutput` has no data, and means that the
-    /// command has started.
+    /// command has started. With `holdsCredit`, the machine sends only a few MB ahead of
+    /// `MachineCall.consume`.
     package func call(
-        _ request: MachineCallRequest, onOutput: @escaping (MachineOutput) -> Void,
-        then: @escaping Then<MachineCallResponse>
+        _ request: MachineCallRequest, holdsCredit: Bool = false,
+        onOutput: @escaping (MachineOutput) -> Void, then: @escaping Then<MachineCallResponse>
     ) -> MachineCall {
+        weak var owner: MachineCall?
         let call = channel.call(
             .machineCall, encode: { request.encode(into: &$0) },
             onPart: { body in
+                owner?.received += body.count
                 if let output = try? MachineOutput(decoding: body) { onOutput(output) }
-            },
+            }, returnsCredit: !holdsCredit,
             then: { [address] failure, body in
                 then(MachineConnection.answer(failure, body, address, Limits.connect))
             })
-        return MachineCall(call, channel)
+        let result = MachineCall(call, channel)
+        owner = result
+        return result
     }
 
     private static func answer<Answer: WireMessage>(
@@ -82,6 +87,7 @@ package final class MachineCall {
     private let call: Call
     private let channel: Channel
     private var underWay = 0
+    fileprivate var received = 0
     /// There is room for more input.
     package var onRoom: (() -> Void)?
 
@@ -99,6 +105,13 @@ package final class MachineCall {
             self?.underWay -= bytes.count
             self?.onRoom?()
         }
+    }
+
+    /// Runs `body`, which disposes of all output so far, and then returns the credit for that.
+    package func consume<Value>(_ body: () -> Value) -> Value {
+        let count = exchange(&received, with: 0)
+        defer { call.consumed(count) }
+        return body()
     }
 
     /// Nothing more will be typed.

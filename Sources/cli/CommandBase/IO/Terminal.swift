@@ -81,11 +81,8 @@ package final class Terminal {
         write(out.isTerminal ? Array(TerminalText.escape(bytes, keepingLayout: true).utf8) : bytes)
     }
 
-    /// Passes on the output of another program at once, and exactly also on a terminal.
-    package func relay(_ bytes: [UInt8]) {
-        write(bytes)
-        flush()
-    }
+    /// Takes the result of a direct write to `out`.
+    package func record(writeError reason: String?) { writeError = writeError ?? reason }
 
     /// Prints JSON, or a part of it. JSON's own escapes keep its meaning on a terminal.
     package func print(json bytes: [UInt8]) {
