@@ -4,6 +4,7 @@ import Plans
 import Records
 import Testing
 import UnitFiles
+import Volumes
 import Wire
 
 @testable import Projects
@@ -54,6 +55,20 @@ import Wire
         _ = try perform(.stop, ["db"], in: &cluster)
         #expect(try cluster.up(services).entries.map(\.action) == ["start", nil, nil])
         #expect(cluster.settle() == .succeeded)
+    }
+
+    @Test func anErrorFromItsStopDoesNotFailAStart() throws {
+        var cluster = try deployed()
+        _ = try perform(.stop, ["db"], in: &cluster)
+        cluster.broken = ["shop:db.service"]
+        cluster.commit(
+            try ServiceSwitch(.start, ["db"], of: "shop", cluster.view, id: 8, at: cluster.now)
+                .writes)
+        cluster.run(seconds: 10)
+        #expect(cluster.record?.phase == .deploying)
+        cluster.broken = []
+        cluster.run(seconds: 60)
+        #expect(cluster.record?.phase == .deployed)
     }
 
     @Test func aJobRunsAgainOnlyIfItIsNamed() throws {
@@ -162,6 +177,13 @@ import Wire
             copy, of: "shop", .init([], lease: 5), current().view, isDeployed: true)
         #expect(run.unit.description == "shop:db.run-1.service")
         #expect(run.writes.count == 1, "the project gets no volume by it")
+        for number in 1...2 {
+            let record = VolumeRecord(
+                name: "external", namespace: "shop", unit: "shop:db@\(number).service",
+                machine: "m\(number)")
+            cluster.put(record.key, record.encoded)
+        }
+        #expect(cluster.view.copyUnits(of: services[0], index: 2).isEmpty)
     }
 
     @Test func aRunIsReadyWhenItsOwnFileHasStarted() throws {

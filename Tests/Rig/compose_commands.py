@@ -1,14 +1,17 @@
 """The everyday commands of `martlet compose` reach real containers: run, exec, cp, stop, start and restart."""
 
+import io
 import json
 import os
 import pty
 import subprocess
+import tarfile
 import termios
 
 from clusters import TWO_WITH_REGISTRY
 from compose_units import SERVE, WAIT, compose, create
 from image_nodes import main, needs, node, rig, slow, until
+from nodes import throughout
 from releases import FOLDER, command, martlet, problem_kinds, query, sh, signal_cli
 from volume_copies import home, rows
 
@@ -22,7 +25,7 @@ COUNT = ["sh", "-c", "trap exit TERM; echo >>/data/runs; sync; echo running; sle
 
 def cleanup():
     for project in query("compose", "ls", "--all"):
-        if project["project"] in ("daily", "ended", "idle", "team"):
+        if project["project"] in ("daily", "ended", "idle", "paused", "team"):
             martlet("compose", "-p", project["project"], "down", "--volumes", "--yes")
 
 
@@ -124,6 +127,17 @@ def test_restart_and_the_flags_of_up():
     compose(folder, "cp", "db:/tmp/.", folder / "tree")
     assert (folder / "tree" / "other").read_text() == "sesame"
     archive = subprocess.check_output(line(folder, "cp", "app:/data/copy", "-"), stdin=subprocess.DEVNULL)
+    script = "cd /data/copy; chown 5:6 . other; ln -s /data/copy/other link; ln -s /etc/machine-id outside"
+    compose(folder, "exec", "-u", "0", "app", "sh", "-c", script)
+    compose(folder, "cp", "-a", "app:/data/copy", folder / "owned")
+    owners = [(folder / "owned" / name).stat().st_uid for name in (".", "other", "inner")]
+    assert owners == [5, 5, 0], owners
+    compose(folder, "cp", "app:/data/copy/link", folder)
+    assert (folder / "link").read_text() == "sesame"
+    assert "does not exist" in compose(folder, "cp", "app:/data/copy/outside", folder, code=1).stderr
+    whole = subprocess.check_output(line(folder, "cp", "app:/", "-"), stdin=subprocess.DEVNULL)
+    names = tarfile.open(fileobj=io.BytesIO(whole)).getnames()
+    assert "./data/copy/other" in names and not any(name.startswith("./proc/") for name in names)
     with open("/dev/full", "w") as full:
         words = line(folder, "cp", "app:/data/copy", "-")
         done = subprocess.run(words, stdin=subprocess.DEVNULL, stdout=full, stderr=subprocess.PIPE)
@@ -138,7 +152,8 @@ def test_a_stopped_service_is_copied_from_what_was_deployed():
     keys = {"command": WAIT, "scale": 2, "volumes": mounts, "healthcheck": {"test": "true"}}
     folder = create("idle", {"app": keys}, {"site/page": "old", "new": "new"})
     compose(folder, "up")
-    compose(folder, "exec", "--index", "2", "app", "sh", "-c", "echo second >/own/row")
+    script = "cd /own; echo second >row; touch $(seq 70)"
+    compose(folder, "exec", "--index", "2", "app", "sh", "-c", script)
     compose(folder, "stop")
     (folder / "compose.yaml").write_text(json.dumps({"name": "idle", "services": {"app": {"image": "none"}}}))
     compose(folder, "cp", "--index", "2", "app:/own", folder / "back")
@@ -147,11 +162,26 @@ def test_a_stopped_service_is_copied_from_what_was_deployed():
     assert "read-only" in compose(folder, "cp", folder / "new", "app:/etc", code=1).stderr
     assert "read-only" in compose(folder, "cp", folder / "new", "app:/run", code=1).stderr
     compose(folder, "cp", folder / "new", "app:/own")
+    # A restore that replaces every file is no loss.
+    (folder / "back" / "new").write_text("new")
+    compose(folder, "cp", "--index", "2", f"{folder}/back/.", "app:/own")
     compose(folder, "cp", "--index", "1", folder / "new", "app:/site/page")
     assert leftovers() == []
     compose(folder, "start")
     assert compose(folder, "exec", "--index", "1", "app", "cat", "/own/new", "/site/page").stdout == "newnew"
     assert compose(folder, "exec", "--index", "2", "app", "cat", "/own/new").stdout == "new"
+    throughout("no volume has begun again", lambda: problem_kinds() == set(), 40)
+
+
+@slow
+def test_a_run_outlasts_a_reader_that_pauses():
+    """The pause is longer than the run's lease, and the output is larger than all buffers."""
+    words = line(project("paused"), "run", "app", "head", "-c", "30000000", "/dev/zero")
+    with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as run:
+        first = run.stdout.read(1)
+        throughout("the run waits", lambda: run.poll() is None, 45)
+        assert len(first + run.stdout.read()) == 30_000_000
+    assert run.returncode == 0
 
 
 @slow

@@ -51,6 +51,9 @@ package struct ComposeCopyVerb: Verb {
         ) throws(CommandError) {
             let exit = try shell.run(
                 [path], as: .container(unit, action), send: send, receive: receive)
+            if exit.code == 0, !exit.message.isEmpty {
+                shell.session.note("warning: \(exit.message)")
+            }
             guard let reason = FileCopy.failure(code: exit.code, message: exit.message) else {
                 return
             }

@@ -46,7 +46,7 @@ package struct ComposeListVerb: Verb {
         let images = ProjectImages(of: client.name, view)
         for (service, application) in rows {
             if application?.state == "pending", let cause = view.trouble(of: service) {
-                session.note(cause.printable)
+                session.note("'\(service.name)': \(cause.printable)")
             }
             guard let next = images.next(for: service.name) else { continue }
             session.note(

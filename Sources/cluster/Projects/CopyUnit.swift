@@ -1,5 +1,6 @@
 package import ClusterModel
 internal import UnitFiles
+internal import Volumes
 package import Wire
 
 /// The unit through which `martlet compose cp` reaches the volumes of a replica that does not run.
@@ -57,9 +58,13 @@ extension ClusterView {
         guard let name = UnitName(exactly: service.unit), let desired = desiredStates[service.unit]
         else { return [] }
         let spec = UnitSpec(desired.text, of: name)
-        guard !spec.isGlobal, !spec.isEphemeral, !spec.withLatentVolumes.volumes.isEmpty else {
-            return []
+        let mounted = spec.withLatentVolumes.volumes
+        // Of replicas that each keep their own copy, a unit of another name could get the wrong one.
+        let isApart = mounted.contains { volume in
+            Set((volumes ?? []).filter { $0.volume == volume && !$0.abandoned }.map(\.machine))
+                .count > 1
         }
+        guard !spec.isGlobal, !spec.isEphemeral, !mounted.isEmpty, !isApart else { return [] }
         let count = name.isTemplate ? desired.instanceCount(spec) ?? 0 : 1
         return (1...max(count, 1)).filter { index == nil || $0 == index }.map { number in
             let replica = name.isTemplate ? name.instance(number) : name

@@ -165,10 +165,14 @@ struct Deployment {
                 && timers[$0.unit]?.status.state != .completed
         }
         guard let timer = timers[service.unit] else { return nil }
+        // Until its machine starts it, a stopped unit still reports an error that it has ended with.
+        let wasStopped =
+            view.projectUnits[service.unit]?.before?.target == UnitTarget.loaded.rawValue
         let terms =
             service.change == .keep && service.wasFailing
             ? timer.terms.inRecovery
-            : timer.terms.inDeployment(isAlone: !hasCompany && service.change != .keep)
+            : timer.terms.inDeployment(
+                isAlone: !hasCompany && service.change != .keep && !wasStopped)
         return timer.failure(under: terms, at: now).map { "service '\(service.name)': \($0)" }
     }
 

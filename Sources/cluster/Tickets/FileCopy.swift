@@ -53,6 +53,9 @@ package struct FileCopy: Equatable, Sendable {
     /// stops reading at the archive's end marker, and may then complain that it cannot pass on the
     /// padding. A real failure is listed beside that complaint.
     package static func failure(code: UInt32, message: String) -> String? {
+        guard !message.contains("no such container") else {
+            return "the container was stopped meanwhile, as by a drain or a move of its volumes"
+        }
         let start = "Error: 1 error occurred:"
         let reason =
             message.hasPrefix(start) ? message.drop { $0 != "*" }.dropFirst(2) : message[...]

@@ -50,13 +50,13 @@ package struct Census {
     }
 
     /// Returns `freshStart`. A full disk does not fail it, since the volume must be able to leave that.
-    func take() throws -> VolumeFreshStart? {
+    func take(asFirst: Bool = false) throws -> VolumeFreshStart? {
         guard try Paths.exists(place.data), isOnOwnDisk, (try? Paths.make(folder)) != nil else {
             return freshStart
         }
         let lock = try Paths.lock(folder)
         defer { extendLifetime(lock) }
-        let next = try census(after: last ?? VolumeCensus())
+        let next = try census(after: (asFirst ? nil : last) ?? VolumeCensus(freshStart: freshStart))
         try? Paths.write(path, next.encoded)
         return next.freshStart
     }
@@ -77,6 +77,19 @@ package struct Census {
         for census in known { try SmallFile.remove(census.path) }
         for lock in locks { try lock.sync() }
         return try body()
+    }
+
+    /// Runs `body`, with which the user may replace every file of the volumes that have these `data`
+    /// directories. A loss before it still counts.
+    package static func excusing<Value>(_ directories: [String], _ body: () -> Value) -> Value {
+        let all = directories.compactMap { data -> Census? in
+            let name = String(data.split(separator: "/").dropLast().last ?? "")
+            let place = try? VolumePlace(VolumeName(name: name))
+            return place.flatMap { $0.data == data ? Census($0) : nil }
+        }
+        for census in all { _ = try? census.take() }
+        defer { for census in all { _ = try? census.take(asFirst: true) } }
+        return body()
     }
 
     private func census(after last: VolumeCensus) throws -> VolumeCensus {

@@ -3,15 +3,15 @@ internal import Daemon
 internal import EventLoop
 internal import Glibc
 
-/// Packs and unpacks the workstation's side of `martlet compose cp`, with tar.
+/// Packs and unpacks the files of `martlet compose cp`, with tar.
 package enum CopyArchive {
     private static let block = 256 << 10
 
-    /// Returns a function that gives the archive's bytes, and none at its end. The source gets `name`,
-    /// and without one the archive has the entries of a directory.
-    package static func pack(
+    /// The arguments with which tar writes the archive. The source gets `name`, and without one the
+    /// archive has the entries of a directory.
+    package static func arguments(
         _ path: String, isDirectory: Bool, as name: String?, followsLink: Bool, keepsOwners: Bool
-    ) throws -> () throws -> [UInt8] {
+    ) throws -> [String] {
         let literal = (name ?? "").map { "\\,&".contains($0) ? "\\\($0)" : "\($0)" }.joined()
         let members: [String] =
             if !isDirectory {
@@ -24,9 +24,19 @@ package enum CopyArchive {
                 ["--directory=\(path)", "--files-from=/dev/null", "--"]
                     + (try Paths.open(path).names())
             }
+        return ["--create", "--file=-", "--numeric-owner", "--no-unquote"]
+            + (keepsOwners ? [] : ["--owner=0", "--group=0"]) + members
+    }
+
+    /// Returns a function that gives the archive's bytes, and none at its end.
+    package static func pack(
+        _ path: String, isDirectory: Bool, as name: String?, followsLink: Bool, keepsOwners: Bool
+    ) throws -> () throws -> [UInt8] {
         let tar = try Tool(
-            ["tar", "--create", "--file=-", "--numeric-owner", "--no-unquote"]
-                + (keepsOwners ? [] : ["--owner=0", "--group=0"]) + members)
+            ["tar"]
+                + arguments(
+                    path, isDirectory: isDirectory, as: name, followsLink: followsLink,
+                    keepsOwners: keepsOwners))
         return {
             let bytes = try tar.output?.read(limit: block) ?? []
             if bytes.isEmpty { try tar.finish() }

@@ -2,10 +2,11 @@ import Containers
 import Daemon
 import Glibc
 import Tickets
+import VolumeFiles
 
 /// Carries out a ticket's `ContainerAction`, as the command of an exec session.
 ///
-/// podman packs and unpacks the archives itself, so the image needs neither tar nor a shell.
+/// The machine's programs pack and unpack the archives, so the image needs neither tar nor a shell.
 enum ContainerCall {
     /// Returns the exit code.
     static func run(_ action: Ticket.ContainerAction, _ target: ExecTarget) -> Int32 {
@@ -15,10 +16,13 @@ enum ContainerCall {
         }
         // A path that begins with a slash is no option, and names no other container.
         let path = "/" + target.command[0].drop { $0 == "/" }
-        let place = "\(container.id):\(path)"
         switch action {
-        case .read: return copy([place, "-"])
-        case .write: return copy(["--archive=false", "-", place])
+        case .read:
+            do { return try replace(by: packing(path, of: container)) } catch {
+                return ExecTarget.fail("cannot read '\(path)': \(error)", 1)
+            }
+        case .write:
+            return Census.excusing(container.mountSources) { unpack(at: "\(container.id):\(path)") }
         case .stat, .attach:
             do {
                 let kind = try container.kind(of: path)
@@ -30,12 +34,40 @@ enum ContainerCall {
         }
     }
 
-    private static func copy(_ words: [String]) -> Int32 {
+    private static func unpack(at place: String) -> Int32 {
         // podman keeps its input in a file, and /tmp is in memory.
         unsafe _ = setenv("TMPDIR", "/var/tmp", 1)
-        unsafe ProcessFacts.withStrings([ContainerPaths.podman, "cp"] + words) {
-            unsafe _ = execv($0[0]!, $0)
+        let signals = SignalQueue([SIGCHLD])
+        let podman = signals.spawn([ContainerPaths.podman, "cp", "--archive=false", "-", place])
+        guard podman > 0 else { return ExecTarget.printError("cannot run podman", 126) }
+        while true {
+            if let code = signals.exitCode(of: podman) { return code }
+            _ = signals.next(milliseconds: 1_000)
         }
-        return ExecTarget.printError("cannot run podman", 126)
+    }
+
+    /// podman would give every file to the container's user, so that a backup lost its owners. tar
+    /// follows no link, and its exit code 1 only says that a file has changed while it was read.
+    private static func packing(_ path: String, of container: UnitContainer) throws -> [String] {
+        let (isDirectory, process) = (
+            try container.kind(of: path) == .directory, try container.process()
+        )
+        let real = try container.enterDirectory(of: path, isDirectory: isDirectory)
+        let source = isDirectory ? "." : String(real.split(separator: "/").last ?? "")
+        let name = path.split(separator: "/").last.flatMap { $0 == ".." ? nil : String($0) }
+        let skipped = real == "/" ? ["dev", "proc", "sys"].map { "--exclude=./\($0)/*" } : []
+        return
+            (ExecTarget.isSame("user", process)
+            ? [] : ["nsenter", "--user", "--target=\(process)"])
+            + ["sh", "-c", #"tar "$@" || [ $? = 1 ]"#, "sh", "--warning=no-file-ignored"] + skipped
+            + (try CopyArchive.arguments(
+                source, isDirectory: isDirectory, as: name ?? ".", followsLink: false,
+                keepsOwners: true))
+    }
+
+    /// Returns only if the program cannot run.
+    private static func replace(by command: [String]) -> Int32 {
+        unsafe ProcessFacts.withStrings(command) { unsafe _ = execvp($0[0]!, $0) }
+        return ExecTarget.printError("cannot run '\(command[0])'", 126)
     }
 }

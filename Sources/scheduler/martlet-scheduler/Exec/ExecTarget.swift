@@ -85,7 +85,7 @@ struct ExecTarget {
         ("uts", 0x0400_0000), ("cgroup", 0x0200_0000),
     ]
 
-    private static func isSame(_ kind: String, _ process: Int32) -> Bool {
+    static func isSame(_ kind: String, _ process: Int32) -> Bool {
         var own = stat()
         var other = stat()
         guard unsafe stat("/proc/self/ns/\(kind)", &own) == 0,

@@ -35,11 +35,22 @@ struct UnitContainer {
     /// The file in which this supervisor describes its command to the runtime.
     var processFile: String { "\(bundle)/martlet-exec-\(getpid()).json" }
 
+    private func configuration() throws -> JSON {
+        try JSON(parsing: SmallFile.read(bundle + "/config.json", limit: UnitContainer.fileLimit))
+    }
+
+    /// The machine's paths that it mounts. That of a relative mount is a link to its volume.
+    var mountSources: [String] {
+        let mounts = (try? configuration())?["mounts"]?.items ?? []
+        return mounts.compactMap { $0["source"]?.text }.map {
+            (try? FileDescriptor(borrowing: AT_FDCWD).target($0)) ?? $0
+        }
+    }
+
     /// Writes `processFile`, and returns the runtime's command.
     func prepare(_ command: [String], _ ticket: CallTicket) throws -> [String] {
-        let bytes = try SmallFile.read(bundle + "/config.json", limit: UnitContainer.fileLimit)
         let process = try ContainerProcess(
-            try JSON(parsing: bytes)["process"] ?? .null, command: command, ticket, read: text)
+            try configuration()["process"] ?? .null, command: command, ticket, read: text)
         // If the root cannot be entered from here, the runtime still may.
         try (try? inRoot { Result { try process.checkStart(mode: mode) } })?.get()
         let file = try FileDescriptor(
@@ -59,10 +70,29 @@ struct UnitContainer {
 
     func kind(of path: String) throws -> PathKind { try inRoot { PathKind(mode: mode(of: path)) } }
 
+    /// Makes the directory at `path`, or that of the file there, the working directory of this process.
+    /// Returns the path without links.
+    func enterDirectory(of path: String, isDirectory: Bool) throws -> String {
+        let (directory, real) = try inRoot {
+            guard let resolved = unsafe realpath(path, nil) else { throw FileError.system(errno) }
+            defer { unsafe free(resolved) }
+            let real = unsafe String(cString: resolved)
+            let directory = isDirectory ? real : String(real[...(real.lastIndex(of: "/")!)])
+            return (try FileDescriptor(opening: directory, O_RDONLY | O_DIRECTORY), real)
+        }
+        try FileError.check(fchdir(directory.raw))
+        return real
+    }
+
+    /// The container's first process.
+    func process() throws -> Int32 {
+        let bytes = try SmallFile.read(value("-p") ?? "", limit: 32)
+        return Int32(String(decoding: bytes, as: UTF8.self).prefix(while: \.isNumber)) ?? 0
+    }
+
     /// Runs `body` in the container's root directory, so that no link leads to the machine's files.
     private func inRoot<Value>(_ body: () throws -> Value) throws -> Value {
-        let bytes = try SmallFile.read(value("-p") ?? "", limit: 32)
-        let process = String(decoding: bytes, as: UTF8.self).prefix(while: \.isNumber)
+        let process = try process()
         let own = try FileDescriptor(opening: "/", O_RDONLY | O_DIRECTORY)
         try FileError.check(unsafe chroot("/proc/\(process)/root"))
         defer {
