@@ -250,9 +250,11 @@ def test_a_name_is_taken_until_it_is_forgotten():
     node(WORKER, "sh", "-c", "rm /etc/martlet/pki/machine.* /etc/martlet/cluster.conf")
     node(WORKER, "systemctl", "start", "martlet.target")
     await_refusal(WORKER, "belongs to another machine")
+    # Its next attempt would be admitted, and bring the user back at once.
+    node(WORKER, "systemctl", "stop", "martlet-provision.service")
     operator("cluster", "forget", WORKER, "--yes")
     until("its user is gone", lambda: "worker:n4" not in operator("store", "user", "list").stdout)
-    node(WORKER, "systemctl", "restart", "martlet-provision.service")
+    node(WORKER, "systemctl", "start", "martlet-provision.service")
     await_joined(WORKER)
 
 
