@@ -185,6 +185,19 @@ def test_a_run_outlasts_a_reader_that_pauses():
 
 
 @slow
+def test_a_copy_fails_if_its_container_stops():
+    folder = project("paused")
+    compose(folder, "up")
+    compose(folder, "exec", "-u", "0", "app", "sh", "-c", "head -c 30000000 /dev/zero >/data/large")
+    pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    with subprocess.Popen(line(folder, "cp", "app:/data", "-"), **pipes) as copy:
+        assert os.read(copy.stdout.fileno(), 1)
+        compose(folder, "stop")
+        _, errors = copy.communicate()
+    assert copy.returncode == 1 and b"stopped meanwhile" in errors, errors
+
+
+@slow
 @needs(test_a_project_is_set_up_and_looked_after)
 def test_a_terminal_reaches_the_container():
     for verb in ("run", "exec"):

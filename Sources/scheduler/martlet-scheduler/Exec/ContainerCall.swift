@@ -46,8 +46,15 @@ enum ContainerCall {
         }
     }
 
+    /// tar's exit code 1 only says that a file has changed while it was read. A container that has
+    /// stopped has lost its mounts, so the archive may lack any file.
+    private static let script = """
+        tar "$@" || [ $? = 1 ] || exit 1
+        [ -d "/proc/$0" ] || { echo 'the container was stopped meanwhile' >&2; exit 1; }
+        """
+
     /// podman would give every file to the container's user, so that a backup lost its owners. tar
-    /// follows no link, and its exit code 1 only says that a file has changed while it was read.
+    /// follows no link.
     private static func packing(_ path: String, of container: UnitContainer) throws -> [String] {
         let (isDirectory, process) = (
             try container.kind(of: path) == .directory, try container.process()
@@ -59,7 +66,7 @@ enum ContainerCall {
         return
             (ExecTarget.isSame("user", process)
             ? [] : ["nsenter", "--user", "--target=\(process)"])
-            + ["sh", "-c", #"tar "$@" || [ $? = 1 ]"#, "sh", "--warning=no-file-ignored"] + skipped
+            + ["sh", "-c", script, "\(process)", "--warning=no-file-ignored"] + skipped
             + (try CopyArchive.arguments(
                 source, isDirectory: isDirectory, as: name ?? ".", followsLink: false,
                 keepsOwners: true))
