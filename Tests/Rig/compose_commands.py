@@ -25,7 +25,7 @@ COUNT = ["sh", "-c", "trap exit TERM; echo >>/data/runs; sync; echo running; sle
 
 def cleanup():
     for project in query("compose", "ls", "--all"):
-        if project["project"] in ("daily", "ended", "idle", "paused", "team"):
+        if project["project"] in ("cut", "daily", "ended", "idle", "paused", "team"):
             martlet("compose", "-p", project["project"], "down", "--volumes", "--yes")
 
 
@@ -186,7 +186,7 @@ def test_a_run_outlasts_a_reader_that_pauses():
 
 @slow
 def test_a_copy_fails_if_its_container_stops():
-    folder = project("paused")
+    folder = project("cut")
     compose(folder, "up")
     compose(folder, "exec", "-u", "0", "app", "sh", "-c", "head -c 30000000 /dev/zero >/data/large")
     pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
