@@ -103,6 +103,14 @@ import Testing
         ("ethernets: {a: {addresses: [192.0.2.3/33]}}", "must be an IP address"),
         ("ethernets: {a: {dhcp4: maybe}}", "must be true or false"),
         ("ethernets: {a: {adresses: [192.0.2.3/24]}}", "no interface has an address"),
+        (
+            "ethernets:\n  first:\n    match:\n      macaddress:\n    addresses: [192.0.2.11/24]",
+            "line 5: 'ethernets.first.match.macaddress' has no value"
+        ),
+        (
+            #"ethernets: {a: {match: {name: ""}, dhcp4: true}}"#,
+            "'ethernets.a.match.name' has no value"
+        ),
         ("ethernets: {../a: {dhcp4: true}}", "invalid name"),
         (
             #"ethernets: {a: {nameservers: {search: ["x\nDNS=192.0.2.9"]}}}"#,

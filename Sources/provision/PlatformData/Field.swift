@@ -93,6 +93,14 @@ struct Field {
         return self
     }
 
+    /// Throws if the key is there without a value, as a template leaves it.
+    func refuseEmpty(_ key: String) throws(Diagnostic) {
+        guard let entry = value.entries?.first(where: { $0.key == key }), self[key] == nil else {
+            return
+        }
+        throw Diagnostic(.error, line: entry.line, "\(quoted("\(path).\(key)")) has no value")
+    }
+
     func required(_ key: String) throws(Diagnostic) -> Field {
         guard let field = try mapping()[key] else { throw error("has no '\(key)'") }
         return field

@@ -56,6 +56,8 @@ enum Paths {
     static let runningSlot = "/run/martlet-boot/slot"
     static let osRelease = "/usr/lib/os-release"
     static let releaseKeys = "/usr/lib/martlet/release-keys"
+    /// Those of the machine's owner, from the cloud-config.
+    static let ownReleaseKeys = "/etc/martlet/release-keys"
     static let esp = "/efi"
     static let entries = esp + "/loader/entries"
     static let grub = esp + "/grub"

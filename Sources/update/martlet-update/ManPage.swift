@@ -51,6 +51,7 @@ enum ManPage {
                 Paths.releaseKeys + "/*.pub",
                 "The trusted release keys. Without one, nothing installs."
             ),
+            (Paths.ownReleaseKeys + "/*.pub", "Further trusted keys, from the cloud-config."),
             (Paths.entries + "/martlet-*.conf", "The boot entries of the slots."),
             (Paths.journal, "The pending update, the version floor, a hold, and the history."),
             (Paths.cache, "The bundles of the last two versions, for this machine and its peers."),

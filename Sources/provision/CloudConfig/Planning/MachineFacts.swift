@@ -20,6 +20,8 @@ package struct MachineFacts: Equatable, Sendable {
     package var stores: [String] = []
     /// What an earlier `martlet.cluster` configured.
     package var clusterRole: CloudConfig.Cluster.Role?
+    /// It has become a member since, so its cloud-configs may still describe a worker.
+    package var wasPromoted = false
     package var caCertificate: [UInt8]?
     package var rotatedCA: RotatedCA?
     /// An earlier `coreos.etcd2` configured a cluster.
@@ -61,6 +63,8 @@ package enum Paths {
     package static let runtimeRecords = "/run/martlet-cloud-config"
     package static let joinSettings = "/etc/martlet/provision.conf"
     package static let clusterSettings = "/etc/martlet/cluster.conf"
+    /// Exists on a member that has joined as a worker. It is empty once the promotion has finished.
+    package static let promotion = records + "/promotion"
     package static let caCertificate = "/etc/martlet/pki/ca.crt"
     package static let caKey = "/etc/martlet/pki/ca.key"
     package static let trust = "/etc/martlet/pki/trust.json"

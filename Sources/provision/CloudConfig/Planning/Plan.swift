@@ -86,6 +86,7 @@ package struct Plan: Equatable, Sendable {
     package init(_ config: CloudConfig, for machine: MachineFacts, naming: Naming) {
         var config = config
         config.cluster = config.cluster.map { machine.rotatedCA?.current($0) ?? $0 }
+        if machine.wasPromoted, config.cluster?.role == .worker { config.cluster = nil }
         let isNew = machine.stores.isEmpty && !machine.hasJoined
         let given = config.hostName(for: machine.addresses) ?? (isNew ? config.etcdName : nil)
         switch naming {
@@ -173,7 +174,7 @@ package struct Plan: Equatable, Sendable {
     }
 
     /// The settings come last: the join daemon acts once they exist.
-    private static func entries(of cluster: CloudConfig.Cluster) -> [Entry] {
+    package static func entries(of cluster: CloudConfig.Cluster) -> [Entry] {
         let lines =
             [
                 DaemonSettings.header,

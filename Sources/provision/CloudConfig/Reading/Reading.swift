@@ -50,6 +50,7 @@ extension Reader {
         let martlet = section(
             top["martlet"], "martlet",
             keys: ["address", "cluster", "proxy", "registries", "network", "firewall"]
+                + ["release-keys"]
                 + ConfiguredDaemon.allCases.map(\.rawValue))
         var config = CloudConfig()
         config.hostName = hostName(top["hostname"])
@@ -66,6 +67,7 @@ extension Reader {
         readSystem(top, into: &config)
         readLegacy(coreos, parent: top["coreos"], into: &config)
         readDaemons(martlet)
+        if let value = martlet["release-keys"] { readReleaseKeys(value) }
         if let value = martlet["proxy"] { readProxy(value) }
         readNetwork(martlet, flannel: coreos["flannel"], into: &config)
         readRegistries(martlet["registries"], units: config.units)

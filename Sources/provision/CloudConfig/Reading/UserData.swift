@@ -100,12 +100,15 @@ struct UserData {
         warnings.append(Diagnostic(.warning, line: line, message))
     }
 
-    /// Lists are concatenated, mappings are merged, and of other values the later one wins.
+    /// Lists are concatenated, mappings are merged, and of other values the later one wins. So does a
+    /// complete `martlet.cluster`.
     private static func merged(_ first: YAML, _ later: YAML) -> YAML {
         if let head = first.items, let tail = later.items {
             return YAML(.list(head + tail), line: first.line)
         }
-        guard var entries = first.entries, let more = later.entries else { return later }
+        guard var entries = first.entries, let more = later.entries,
+            !["role", "members", "token"].allSatisfy({ later[$0] != nil })
+        else { return later }
         let indices = Dictionary(entries.enumerated().map { (Reader.normalized($1.key), $0) }) {
             $1
         }
@@ -122,7 +125,7 @@ struct UserData {
     private static let tooLarge = Diagnostic(
         .error, line: 1, "the text is larger than \(Limits.text >> 20) MiB")
 
-    private static func decompressed(_ bytes: [UInt8]) throws(Diagnostic) -> [UInt8] {
+    static func decompressed(_ bytes: [UInt8]) throws(Diagnostic) -> [UInt8] {
         guard bytes.count <= Limits.text else { throw tooLarge }
         guard bytes.starts(with: [0x1F, 0x8B]) else { return bytes }
         do throws(Encodings.Failure) {
@@ -134,7 +137,7 @@ struct UserData {
     }
 
     /// Also converts UTF-16, which Windows PowerShell writes.
-    private static func withoutByteOrderMark(_ bytes: [UInt8]) -> [UInt8] {
+    static func withoutByteOrderMark(_ bytes: [UInt8]) -> [UInt8] {
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes.dropFirst(3)) }
         let isLittleEndian = bytes.starts(with: [0xFF, 0xFE])
         guard isLittleEndian || bytes.starts(with: [0xFE, 0xFF]), bytes.count % 2 == 0 else {

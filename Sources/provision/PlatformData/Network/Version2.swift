@@ -35,6 +35,8 @@ extension NetworkSettings {
         case .card:
             guard let match = try item["match"]?.mapping() else { break }
             warnOfKeys(in: match, beyond: ["macaddress", "name", "driver"])
+            // Without its condition, the entry would match every card.
+            for key in ["macaddress", "name", "driver"] { try match.refuseEmpty(key) }
             link.match.macAddress = try match["macaddress"]?.macAddress()
             link.match.name = match.entries.isEmpty ? "*" : try match["name"]?.pattern()
             for driver in try match.list("driver") {

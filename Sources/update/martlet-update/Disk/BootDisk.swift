@@ -59,9 +59,11 @@ struct BootDisk: Sendable {
     }
 
     func trustedKeys() throws(UpdateError) -> [ReleaseKey] {
-        let names = (try? SmallFile.names(in: Paths.releaseKeys)) ?? []
-        let keys = try names.filter { $0.hasSuffix(".pub") }
-            .map { name throws(UpdateError) in try read("\(Paths.releaseKeys)/\(name)") }
+        let paths = [Paths.releaseKeys, Paths.ownReleaseKeys].flatMap { folder in
+            ((try? SmallFile.names(in: folder)) ?? []).map { "\(folder)/\($0)" }
+        }
+        let keys = try paths.filter { $0.hasSuffix(".pub") }
+            .map { path throws(UpdateError) in try read(path) }
             .compactMap(ReleaseKey.init(pem:))
         guard !keys.isEmpty else {
             throw .refused("no release key is trusted: \(Paths.releaseKeys) has no Ed25519 key")
