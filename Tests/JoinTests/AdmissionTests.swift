@@ -42,6 +42,17 @@ import Wire
         expectRefusal("needs the token") { try admit(token: "") }
     }
 
+    @Test func onlyTheSameMachineGoesFromWorkerToMember() throws {
+        let worker = try admit().encoded
+        let member = try admit(role: .roleMember, showing: "member:w1", existing: worker)
+        #expect(member.role == .member)
+        expectRefusal("another machine") { try admit(existing: member.encoded) }
+        let other = try admit(key: PrivateKey.make().publicKey.pem).encoded
+        expectRefusal("another machine") {
+            try admit(role: .roleMember, showing: "member:w1", existing: other)
+        }
+    }
+
     @Test func theTokenAloneMakesNoMember() throws {
         expectRefusal("CA's key") { try admit("m2", role: .roleMember) }
         expectRefusal("CA's key") { try admit("m2", role: .roleMember, showing: "worker:m2") }
@@ -60,7 +71,7 @@ import Wire
         expectRefusal("another machine") { try admit(key: other, existing: record) }
         expectRefusal("another machine") { try admit(existing: Array("{\"version\":2}".utf8)) }
         expectRefusal("another machine") {
-            try admit(role: .roleMember, showing: "member:w1", existing: record)
+            try admit(role: .roleMember, key: other, showing: "member:w1", existing: record)
         }
         for name in ["m1", "M1", "W2"] { expectRefusal("another machine") { try admit(name) } }
         expectRefusal("public key") { try admit(key: [1, 2, 3]) }

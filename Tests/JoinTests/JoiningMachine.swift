@@ -78,6 +78,8 @@ struct JoiningMachine {
         case .signCertificate(let addresses): certify(addresses)
         case .requestAdmission(_, let addresses, _):
             if settings.role == .worker { certify(addresses.filter { $0 != "10.88.0.1" }) }
+        case .requestPromotion(_, let addresses): certify(addresses)
+        case .endPromotion: state.isPromoting = false
         case .writeStoreConfig(let config):
             #expect(config.stage != .founder || hasAccessControl, "an open store is reachable")
             state.store = config

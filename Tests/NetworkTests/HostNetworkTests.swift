@@ -22,6 +22,24 @@ import Wire
             rules.contains("{ 0-2 : 10.24.16.9, 3 : 10.24.17.9 }") && !rules.contains("10.24.18."))
     }
 
+    @Test mutating func machinesBehindNATCallOutAndMeetThroughAnother() throws {
+        cluster.view.machines["m2"]?.address = "10.24.17.1"
+        cluster.view.machines["m3"]?.address = "10.24.18.1"
+        cluster.settle()
+        let open = try #require(cluster.host("m1").tunnel).configuration(privateKey: "")
+        #expect(
+            open.contains("AllowedIPs = 10.24.18.0/24") && !open.contains("Endpoint")
+                && !open.contains("Keepalive"))
+        let hidden = try #require(cluster.host("m2").tunnel).configuration(privateKey: "")
+        #expect(
+            hidden.hasSuffix(
+                "Endpoint = 192.168.0.1:2384\nAllowedIPs = 10.24.16.0/24, 10.24.18.0/24\nPersistentKeepalive = 20\n"
+            ))
+        #expect(
+            cluster.host("m1").firewall?.table.commands(replacing: nil).contains(
+                "udp ct original proto-dst 2384") == true)
+    }
+
     @Test mutating func anInstanceCannotClaimAnotherMachinesAddress() {
         cluster.run("a", "a.service", on: "m3") { $0.containerAddress = "10.24.17.9" }
         cluster.run("b", "b.service", on: "m3") { $0.address = "10.24.17.9" }

@@ -3,7 +3,9 @@ package import Wire
 
 /// A request to one machine, by an operator or a rollout; see proto/join.proto.
 package struct ChangeRequest: Equatable, Sendable {
-    package enum Action: String, Sendable { case plan, apply, rollback, reboot, reset }
+    package enum Action: String, Sendable {
+        case plan, apply, rollback, reboot, reset, promote, retire
+    }
 
     package var id: String
     package var action: Action

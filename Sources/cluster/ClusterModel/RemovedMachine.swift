@@ -2,6 +2,8 @@
 package enum RemovedMachine {
     /// While this file exists, systemd starts neither the store, the scheduler nor the ingress.
     package static let marker = "/var/lib/martlet/provision/removed"
+    /// Its content on a machine that was told to leave. Otherwise it is empty.
+    package static let retired = Array("retired\n".utf8)
 
     package static let notice =
         "this machine was removed from the cluster, and runs none of its units. Its volumes are "

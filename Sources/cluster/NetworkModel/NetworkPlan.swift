@@ -75,6 +75,11 @@ package struct NetworkPlan: Equatable, Sendable {
         peers[machine]?.publicKey.isEmpty == false
     }
 
+    /// A machine behind NAT has no address that others can call, and goes by the one of its tunnel.
+    package func isBehindNAT(_ machine: String) -> Bool {
+        peers[machine].flatMap { IPv4Address($0.address) }.map { range?.contains($0) } == true
+    }
+
     package func address(of service: ServiceID) -> IPv4Address? {
         services[service].flatMap { IPv4Address($0.address) }
             .flatMap { range?.serviceRange.contains($0) == true ? $0 : nil }

@@ -59,13 +59,15 @@ package final class RelayTransport: Transport {
 }
 
 /// Connects directly to a configured member.
-private struct MemberTransport: Transport {
-    func connect(
+package struct MemberTransport: Transport {
+    package init() {}
+
+    package func connect(
         on loop: Loop, to address: Address, limit: Instant.Span,
         then: @escaping (Result<EventLoop.Stream, TransportFailure>) -> Void
     ) -> () -> Void {
         DirectTransport().connect(on: loop, to: address, limit: limit, then: then)
     }
 
-    func expectedPeer(at host: String) -> ExpectedPeer { .hostOrMember(host) }
+    package func expectedPeer(at host: String) -> ExpectedPeer { .hostOrMember(host) }
 }

@@ -8,7 +8,7 @@ internal import Wire
 /// What the records say about the units and the machine of a group of volumes.
 extension ClusterView {
     /// Whether `machine drain --move-volumes` is in force.
-    func isEmptying(_ machine: String) -> Bool {
+    package func isEmptying(_ machine: String) -> Bool {
         marks[machine].map { $0.draining && $0.movesVolumes } ?? false
     }
 

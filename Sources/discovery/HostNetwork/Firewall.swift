@@ -22,18 +22,26 @@ package struct Firewall: Equatable, Sendable {
         (2387, "the CLI: updates, also while the other daemons are down (TLS)"),
         (2390, "the store, for the CLI and workers (TLS)"),
     ]
+    /// The address from which such a machine calls is shared with others, and may change.
+    private static let portsForNAT = [
+        ("\(ContainerNetwork.port)/udp", "WireGuard"), ("2385", "TLS"), ("2387", "TLS"),
+    ].map { Entry(ports: try! PortRange($0.0), reason: "machines behind NAT (\($0.1))") }
     private static let trustedLinks = ["lo", ContainerNetwork.link, "podman*", "docker0"]
 
     /// An opening for exactly the ports of SSH, a member, the ingress or a unit limits their sources.
     init(
         _ settings: NetworkSettings, publicPorts: [(unit: String, ports: PortRange)],
-        isIngress: Bool, machines: [String], range: AddressRange?
+        isIngress: Bool, hasPeersBehindNAT: Bool = false, machines: [String], range: AddressRange?
     ) {
         let fixed: [(UInt16, String)] =
             [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
             + (isIngress ? IngressHost.ports.map { ($0, "the ingress") } : [])
+        let open = fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
+        let forNAT = (hasPeersBehindNAT ? Firewall.portsForNAT : []).filter { entry in
+            !open.contains { $0.ports == entry.ports }
+        }
         let needed =
-            fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
+            open + forNAT
             + publicPorts.map { Entry(ports: $0.ports, reason: "Public= of '\($0.unit)'") }
         let configured = settings.openings.map { opening in
             let reasons = needed.filter { $0.ports == opening.ports }.map(\.reason)

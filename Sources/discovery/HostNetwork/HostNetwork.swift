@@ -61,17 +61,20 @@ package struct HostNetwork: Sendable {
         else { return nil }
         // A wider range must not take over addresses of the machine's own networks.
         guard facts.overlap(with: range) == nil || facts.hasTunnelRoute(range) else { return nil }
-        return Tunnel(of: machine, plan, range: range, subnet: subnet, mtu: mtu)
+        return Tunnel(
+            of: machine, plan, range: range, subnet: subnet, mtu: mtu, avoiding: monitor.unreachable
+        )
     }
 
     /// A machine with several addresses may connect to the others from one that is not its own in the plan.
     package mutating func findSources(_ source: (_ towards: String) -> String?) {
-        let others = plan.peers.filter { $0.key != machine }.map(\.value.address)
-        facts.sources = Set(others.compactMap(source)).sorted()
+        let others = plan.peers.filter { $0.key != machine && !plan.isBehindNAT($0.key) }
+        facts.sources = Set(others.map(\.value.address).compactMap(source)).sorted()
     }
 
     private var mtu: UInt32? {
-        facts.mtus[plan.peers[machine]?.address ?? ""].map {
+        let uplink = plan.isBehindNAT(machine) ? facts.sources.first : plan.peers[machine]?.address
+        return facts.mtus[uplink ?? ""].map {
             min(
                 max($0, NetworkLimits.tunnelOverhead) - NetworkLimits.tunnelOverhead,
                 NetworkLimits.mtu.upperBound)
@@ -111,6 +114,7 @@ package struct HostNetwork: Sendable {
         return Firewall(
             settings, publicPorts: publicPorts,
             isIngress: plan.ingress?.machines.contains(machine) == true,
+            hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
             machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
             range: tunnel?.range)
     }
@@ -128,6 +132,6 @@ package struct HostNetwork: Sendable {
             failure: failure ?? "",
             unreachable: monitor.unreachable, dropsLargePackets: monitor.dropsLargePackets,
             hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [],
-            sources: facts.sources)
+            sources: plan.isBehindNAT(machine) ? [] : facts.sources)
     }
 }

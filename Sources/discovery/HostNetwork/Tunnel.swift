@@ -7,7 +7,8 @@ package struct Tunnel: Equatable, Sendable {
     package struct Peer: Equatable, Sendable {
         package let name: String
         let key: String
-        let endpoint: String
+        /// Nil for a machine behind NAT. WireGuard answers to where its packets come from.
+        let endpoint: String?
         package let subnet: AddressRange
     }
 
@@ -17,34 +18,48 @@ package struct Tunnel: Equatable, Sendable {
     /// In the order of their names.
     package let peers: [Peer]
     private let isOnIPv6: Bool
+    private let isBehindNAT: Bool
+    /// The peer through which a machine behind NAT reaches the others that are.
+    private let relay: String?
+
+    /// Seconds. Routers forget a UDP flow after 30 or more.
+    private static let keepalive = 20
 
     init(
         of machine: String, _ plan: NetworkPlan, range: AddressRange, subnet: AddressRange,
-        mtu: UInt32?
+        mtu: UInt32?, avoiding unreachable: [String] = []
     ) {
         (self.range, self.subnet) = (range, subnet)
         isOnIPv6 = AddressFamily(address: plan.peers[machine]?.address ?? "") == .ipv6
         let smallest = [mtu, plan.mtu].compactMap { $0 }.min() ?? NetworkLimits.defaultMTU
         self.mtu = max(smallest, NetworkLimits.mtu.lowerBound)
+        isBehindNAT = plan.isBehindNAT(machine)
         peers = plan.peers.sorted { $0.key < $1.key }.compactMap { name, peer in
             guard name != machine, NetworkPlan.isKey(peer.publicKey),
                 let subnet = plan.subnet(of: name),
-                let family = AddressFamily(address: peer.address),
-                IPv4Address(peer.address).map(range.contains) != true
+                let family = AddressFamily(address: peer.address)
             else { return nil }
             let host = family == .ipv4 ? peer.address : "[\(peer.address)]"
-            return Peer(
-                name: name, key: peer.publicKey, endpoint: "\(host):\(ContainerNetwork.port)",
-                subnet: subnet)
+            let endpoint = plan.isBehindNAT(name) ? nil : "\(host):\(ContainerNetwork.port)"
+            guard endpoint != nil || peer.address == subnet.gateway.description else { return nil }
+            return Peer(name: name, key: peer.publicKey, endpoint: endpoint, subnet: subnet)
         }
+        let open = isBehindNAT ? peers.filter { $0.endpoint != nil }.map(\.name) : []
+        relay = open.first { !unreachable.contains($0) } ?? open.first
     }
 
     /// The input of `wg syncconf`, which leaves the sessions of unchanged peers alone.
     package func configuration(privateKey: String) -> String {
-        "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(ContainerNetwork.port)\n"
-            + peers.map {
-                "[Peer]\nPublicKey = \($0.key)\nEndpoint = \($0.endpoint)\nAllowedIPs = \($0.subnet)\n"
-            }.joined()
+        let hidden = isBehindNAT ? peers.filter { $0.endpoint == nil } : []
+        let sections = peers.filter { !isBehindNAT || $0.endpoint != nil }.map { peer in
+            let subnets = ([peer] + (peer.name == relay ? hidden : [])).map(\.subnet.description)
+            return "[Peer]\nPublicKey = \(peer.key)\n"
+                + (peer.endpoint.map { "Endpoint = \($0)\n" } ?? "")
+                + "AllowedIPs = \(subnets.joined(separator: ", "))\n"
+                + (isBehindNAT ? "PersistentKeepalive = \(Tunnel.keepalive)\n" : "")
+        }
+        return "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(ContainerNetwork.port)\n"
+            + sections.joined()
     }
 
     /// The input of `ip -batch`. Peers drop any source outside the subnet, so the route names one.

@@ -130,7 +130,8 @@ package struct Admission: Equatable, Sendable {
     /// The record to write in place of `existing`. A worker's certificate is made from it.
     package func decide(existing: [UInt8]?, in cluster: Cluster) throws(JoinFailure) -> Identity {
         let known = existing.flatMap(Identity.init(decoding:))
-        guard existing == nil || known?.role == wanted.role else { throw nameTaken }
+        let isPromotion = wanted.role == .member && known?.publicKey == wanted.publicKey
+        guard existing == nil || known?.role == wanted.role || isPromotion else { throw nameTaken }
         // A machine whose certificate has run out shows its old token, and gets a certificate that
         // only the holder of its key can use.
         if let lapse {

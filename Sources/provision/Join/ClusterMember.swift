@@ -6,6 +6,8 @@ package struct ClusterMember: Equatable, Sendable, CustomStringConvertible {
     /// An IP address, as the kernel writes it.
     package var address: String
 
+    package init(name: String?, address: String) { (self.name, self.address) = (name, address) }
+
     package var description: String { name.map { "\($0)=\(address)" } ?? address }
 
     package static func list(_ entries: [String]) throws(JoinFailure) -> [ClusterMember] {

@@ -12,6 +12,9 @@ package struct Joiner: Equatable, Sendable {
         case signCertificate(addresses: [String])
         /// Sends JOIN to a member. A worker saves the CA and the certificate that it gets.
         case requestAdmission(member: String, addresses: [String], withToken: Bool)
+        /// A worker sends JOIN with a member's certificate, and installs that only once it is admitted.
+        case requestPromotion(member: String, addresses: [String])
+        case endPromotion
         case markWorker
         /// Saves `MachineState.knownMember`.
         case remember(member: String)
@@ -130,6 +133,7 @@ package struct Joiner: Equatable, Sendable {
         guard address != nil || machine.cluster != nil else {
             return fail(.transient(own.absence))
         }
+        if machine.isPromoting { return run([], thenProbes: true) }
         let signing: [Step] =
             settings.role == .member && machine.hasPinnedCA && needsCertificate
             ? [.signCertificate(addresses: certificateAddresses)] : []
@@ -164,7 +168,8 @@ package struct Joiner: Equatable, Sendable {
             return "this machine is in a cluster already, and the token belongs to another cluster"
         }
         let user = settings.role.user(machine.name)
-        guard let known = machine.certificate?.commonName, known != user else { return nil }
+        guard let known = machine.certificate?.commonName, known != user, !machine.isPromoting
+        else { return nil }
         return "this machine joined as '\(known)' and cannot become '\(user)'; restore its host "
             + "name and role"
     }
@@ -256,7 +261,7 @@ package struct Joiner: Equatable, Sendable {
     }
 
     private mutating func decide(_ answers: [String: Probe]) -> [Effect] {
-        if let config = own.move { return move(to: config, answers) }
+        if let config = own.move, !machine.isPromoting { return move(to: config, answers) }
         let joined = targets.filter { answers[$0] == .joined }
         let isComplete = answers.count == targets.count
         let member = joined.first { $0 != lastAsked } ?? (isComplete ? joined.first : nil)
@@ -346,10 +351,13 @@ package struct Joiner: Equatable, Sendable {
     }
 
     private func joining(_ member: String) -> [Step] {
-        let isRenewal = machine.cluster != nil
-        let admission = Step.requestAdmission(
-            member: member, addresses: certificateAddresses,
-            withToken: !isRenewal || !hasValidCertificate || mayBeForgotten && wasRefused)
+        let isRenewal = machine.cluster != nil && !machine.isPromoting
+        let admission: Step =
+            machine.isPromoting
+            ? .requestPromotion(member: member, addresses: certificateAddresses)
+            : .requestAdmission(
+                member: member, addresses: certificateAddresses,
+                withToken: !isRenewal || !hasValidCertificate || mayBeForgotten && wasRefused)
         if isRenewal { return [admission, .writeClusterConfig] + announcement + afterRenewal }
         guard settings.role == .member, let address else {
             return [admission, .markWorker, .writeClusterConfig, .startDaemons]
@@ -364,7 +372,7 @@ package struct Joiner: Equatable, Sendable {
             admission, .writeStoreConfig(StoreConfig(.joiner(member), address: address)),
             .restartStore, .confirmIdentity(member: member, isRequired: true), .writeClusterConfig,
             .startDaemons,
-        ]
+        ] + (machine.isPromoting ? [.endPromotion] : [])
     }
 
     // MARK: Steps
@@ -393,8 +401,11 @@ package struct Joiner: Equatable, Sendable {
         delay = min(Instant.Span(nanoseconds: 2 * delay.nanoseconds), Limits.longestRetry)
         if machine.cluster != nil, machine.hasStartedDaemons {
             let isMoving = own.move != nil || own.hasChanged
-            let isUrgent = !hasValidCertificate || mayBeForgotten || isMoving
-            let goal = isMoving ? "change this machine's address" : "renew the certificate"
+            let isUrgent = !hasValidCertificate || mayBeForgotten || isMoving || machine.isPromoting
+            let goal =
+                machine.isPromoting
+                ? "become a member"
+                : isMoving ? "change this machine's address" : "renew the certificate"
             addressFailure = own.failure(obstacle: failure.description)
             return stop(
                 JoinStatus(.joined, addressFailure ?? "cannot \(goal): \(failure)"),

@@ -89,3 +89,17 @@ extension MachineState {
         return (others + settings.members.map(\.address)).withoutRepeats
     }
 }
+
+extension MachineState {
+    /// Whether a worker's new certificate shows that the member has seen it call from an address that
+    /// it does not have.
+    package func isBehindNAT(certified: [String]) -> Bool {
+        certified.contains { !addresses.contains($0) }
+    }
+
+    /// A worker behind NAT can be called only through its tunnels.
+    package mutating func useTunnel(at address: String) {
+        addresses.append(address)
+        chosenAddress = address
+    }
+}

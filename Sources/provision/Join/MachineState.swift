@@ -29,6 +29,8 @@ package struct MachineState: Equatable, Sendable {
     package var knownMember: String?
     /// A worker that has a certificate has asked for the cluster, which proves that there was one.
     package var hasSeenWorker = false
+    /// This worker was ordered to become a member, and has not finished.
+    package var isPromoting = false
     package var lastCluster: LastCluster?
     /// A member has said that the cluster has revoked this machine's key.
     package var isRemoved = false

@@ -27,6 +27,7 @@ extension Provisioner {
             let role = Provisioner.value(of: "role", in: text)
             facts.isInEtcdCluster = Provisioner.value(of: "etcd-role", in: text) != nil
             facts.clusterRole = role.flatMap(CloudConfig.Cluster.Role.init)
+            facts.wasPromoted = facts.clusterRole == .member && tree.exists(Paths.promotion)
             facts.caCertificate = try tree.read(Paths.caCertificate)
             facts.hasJoined = tree.exists(Paths.clusterSettings)
             facts.rotatedCA = try rotatedCA()

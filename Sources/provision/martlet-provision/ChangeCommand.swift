@@ -15,7 +15,7 @@ struct ChangeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "change", abstract: "Carry out the operator's request to this machine.",
         discussion: """
-            The daemon starts this for 'martlet provision --machines' and 'martlet machine reset'. A change \
+            The daemon starts this for 'martlet provision --machines', and the 'martlet machine' commands. A change \
             is a trial: it is reverted if it fails, or if the operator's confirmation does not arrive \
             through a new connection to the store. If the store stays unreachable after the revert, the \
             machine reboots once.
@@ -62,6 +62,14 @@ private final class ChangeRun {
             let report = ChangeReport(id: request.id, state: .done)
             // Without the report in the store or on the disk, the next boot would repeat the request.
             if send(report) || OwedReport.load() == report { try provisioner().reboot() }
+        case .promote:
+            let outcome = try provisioner().promote(with: try source(of: request).text ?? [])
+            write(outcome)
+            send(ChangeReport(request.id, outcome.hasFailed ? .failed : .done, outcome))
+        case .retire:
+            // The machine's access ends with the change, so the report comes first.
+            send(ChangeReport(id: request.id, state: .done))
+            write(try provisioner().retire())
         case .reset:
             if let error = awaitConfirmation(
                 of: request, ChangeReport(id: request.id, state: .trial))

@@ -139,9 +139,10 @@ final class JoinClient {
         }
     }
 
-    /// Only after a probe of this member has succeeded.
+    /// Only after a probe of this member has succeeded. `new` is a certificate that is not installed yet.
     func join(
-        _ member: String, addresses: [String], withToken: Bool, isCertified: Bool,
+        _ member: String, addresses: [String], withToken: Bool = true, isCertified: Bool = true,
+        as new: Certificate? = nil,
         then done: @escaping (Result<JoinResponse, JoinFailure>) -> Void
     ) {
         do throws(JoinFailure) {
@@ -154,7 +155,9 @@ final class JoinClient {
             let hasRotated = try trust.trust()?.authorities.hasRetired(1) == true
             let showsCertificate =
                 settings.role == .member || !withToken || hasRotated && isCertified
-            let tls = try showsCertificate ? ownContext() : anonymous()
+            let tls =
+                try new != nil
+                ? MachineFiles.context(with: new) : showsCertificate ? ownContext() : anonymous()
             call(.join, request, member, tls, Limits.admission, done)
         } catch {
             done(.failure(error))

@@ -1,5 +1,6 @@
 import Base
 import Client
+import CloudConfig
 import ClusterModel
 import Daemon
 import DaemonMain
@@ -223,6 +224,23 @@ final class JoinService: Service {
             ) { [self] outcome in
                 complete(done) { () throws(JoinFailure) in try accept(outcome.get()) }
             }
+        case .requestPromotion(let member, let addresses):
+            do throws(JoinFailure) {
+                let certificate = try issue(addresses)
+                members.join(member, addresses: addresses, as: certificate) { [self] outcome in
+                    complete(done) { () throws(JoinFailure) in
+                        try accept(outcome.get())
+                        try install(certificate)
+                        try MachineFiles.remove(MachineFiles.workerMarker)
+                    }
+                }
+            } catch {
+                done(error)
+            }
+        case .endPromotion:
+            complete(done) { () throws(JoinFailure) in
+                try MachineFiles.write([], to: Paths.promotion)
+            }
         case .markWorker:
             complete(done) { () throws(JoinFailure) in
                 try MachineFiles.write([], to: MachineFiles.workerMarker)
@@ -251,11 +269,14 @@ final class JoinService: Service {
     }
 
     private func sign(_ addresses: [String]) throws(JoinFailure) {
-        try install(
-            MachineFiles.issuer().issue(
-                .member(name, addresses: addresses), for: MachineFiles.privateKey().publicKey,
-                lifetime: certificateLifetime))
+        try install(issue(addresses))
         try keyring?.context = MachineFiles.context()
+    }
+
+    private func issue(_ addresses: [String]) throws(JoinFailure) -> Certificate {
+        try MachineFiles.issuer().issue(
+            .member(name, addresses: addresses), for: MachineFiles.privateKey().publicKey,
+            lifetime: certificateLifetime)
     }
 
     private func accept(_ response: JoinResponse) throws(JoinFailure) {
@@ -270,6 +291,11 @@ final class JoinService: Service {
             throw .transient("cannot use the member's response: \(objection)")
         }
         if try trust.trust() == nil { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
+        if machine?.isBehindNAT(certified: CertificateState(certificate).addresses) == true {
+            try MachineFiles.write([], to: MachineFiles.natMarker)
+        } else {
+            try MachineFiles.remove(MachineFiles.natMarker)
+        }
         try install(certificate)
     }
 

@@ -1,10 +1,12 @@
 import Base
+import CloudConfig
 import ClusterModel
 import Daemon
 import DaemonMain
 import EventLoop
 import Glibc
 import Join
+import NetworkModel
 import TLS
 
 /// The files in which a machine's membership is kept.
@@ -18,6 +20,8 @@ enum MachineFiles {
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     static let lastCluster = "/var/lib/martlet/provision/last-cluster"
+    /// Exists on a worker whose last certificate was asked for from behind NAT.
+    static let natMarker = "/var/lib/martlet/provision/behind-nat"
     private static let storeConfigs = "/etc/martlet/store"
     private static let knownMember = "/var/lib/martlet/provision/known-member"
 
@@ -55,6 +59,14 @@ enum MachineFiles {
         rule.interfaces.sort { $0.address == used && $1.address != used }
         state.chosenAddress = rule.choose(
             members: state.memberAddresses(settings), source: ThisMachine.source)
+        if settings.role == .member {
+            state.isPromoting = try read(Paths.promotion)?.isEmpty == false
+        }
+        if settings.role == .worker, FileStamp(of: natMarker) != nil,
+            let subnet = try text(ContainerNetwork.subnetFile).flatMap({ AddressRange($0) })
+        {
+            state.useTunnel(at: subnet.gateway.description)
+        }
         return state
     }
 
@@ -63,6 +75,9 @@ enum MachineFiles {
     }
 
     static var isRemoved: Bool { FileStamp(of: RemovedMachine.marker) != nil }
+
+    /// A machine that has retired knows that it was removed, and calls no member.
+    static var hasRetired: Bool { (try? read(RemovedMachine.marker)) == RemovedMachine.retired }
 
     static func knowsCluster(of token: JoinToken) -> Bool {
         FileStamp(of: knownMember) != nil || (try? lastCluster(for: token)) != nil
@@ -131,10 +146,12 @@ enum MachineFiles {
     /// The files that `context` reads.
     static let contextFiles = [ca, certificate, key, TrustFiles.denyList]
 
-    /// TLS with the machine's certificate. As a server it also accepts clients without one.
-    static func context() throws(JoinFailure) -> TLSContext {
+    /// TLS with the machine's certificate, or with a `new` one. As a server it also accepts clients
+    /// without one.
+    static func context(with new: Certificate? = nil) throws(JoinFailure) -> TLSContext {
         let (authorities, denied) = (try authorities(), try TrustFiles.denied())
-        guard !authorities.isEmpty, let own = try certificate(at: certificate)
+        let installed = try certificate(at: certificate)
+        guard !authorities.isEmpty, let own = new ?? installed
         else { throw .transient("this machine has no certificate yet") }
         let key = try privateKey()
         do {
@@ -209,7 +226,7 @@ enum MachineFiles {
 }
 
 extension CertificateState {
-    fileprivate init(_ certificate: Certificate) {
+    init(_ certificate: Certificate) {
         let addresses = certificate.otherNames.compactMap { name -> String? in
             if case .ip(let address) = name { address } else { nil }
         }

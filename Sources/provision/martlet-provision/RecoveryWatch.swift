@@ -99,6 +99,7 @@ final class RecoveryWatch {
     private func ask(
         _ endpoints: [String], use: @escaping (String, JoinStatusResponse) -> Void = { _, _ in }
     ) {
+        guard !MachineFiles.hasRetired else { return }
         let known = ((try? MachineFiles.storeEndpoints()) ?? []).map(\.description)
         let hosts = settings.members.map(\.address) + (known + endpoints).compactMap(Join.host)
         let own = ThisMachine.addresses

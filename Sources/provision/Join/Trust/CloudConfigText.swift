@@ -1,6 +1,6 @@
 package import TLS
 
-/// Replaces the credentials in the text of a cloud-config, and leaves every other byte as it is.
+/// Replaces the credentials or the members in the text of a cloud-config, and leaves every other byte as it is.
 package struct CloudConfigText: Equatable, Sendable {
     package private(set) var bytes: [UInt8]
 
@@ -71,5 +71,29 @@ package struct CloudConfigText: Equatable, Sendable {
 
     private static func body(_ pem: [UInt8]) -> [[UInt8]] {
         pem.split(separator: 0x0A).dropFirst().dropLast().map(Array.init)
+    }
+}
+
+extension CloudConfigText {
+    /// Replaces the list under the key `members`, in block or flow style. False if there is not exactly one.
+    package mutating func replaceMembers(with members: [ClusterMember]) -> Bool {
+        var lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false).map(Array.init)
+        let content = { (line: [UInt8]) in line.drop { $0 <= 0x20 } }
+        let keys = lines.indices.filter { content(lines[$0]).starts(with: "members:".utf8) }
+        guard keys.count == 1, let start = keys.first else { return false }
+        var end = start + 1
+        if lines[start].prefix(while: { $0 != 0x23 }).contains(UInt8(ascii: "[")) {
+            guard let last = lines[start...].firstIndex(where: { $0.contains(UInt8(ascii: "]")) })
+            else { return false }
+            end = last + 1
+        }
+        let following = lines[end...].prefix { [nil, 0x23, 0x2D].contains(content($0).first) }
+        end = following.lastIndex { content($0).first == 0x2D }.map { $0 + 1 } ?? end
+        let indent = Array(lines[start].prefix { $0 == 0x20 })
+        let ending: [UInt8] = lines[start].last == 0x0D ? [0x0D] : []
+        let new = ["members:"] + members.map { "  - \"\($0)\"" }
+        lines.replaceSubrange(start..<end, with: new.map { indent + Array($0.utf8) + ending })
+        bytes = Array(lines.joined(separator: [0x0A]))
+        return true
     }
 }

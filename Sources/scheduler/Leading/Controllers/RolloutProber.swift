@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import NetworkModel
 internal import RolloutEngine
 internal import Wire
 
@@ -37,8 +38,10 @@ struct RolloutProber {
     }
 
     private func peer(in cluster: ClusterView) -> String? {
-        let peers = cluster.machines.filter { $0 != machine && $1.runsRollouts }
-            .map(\.value.listen).filter(RolloutProber.isPublic).sorted()
+        let peers = cluster.machines.filter {
+            $0 != machine && $1.runsRollouts && !cluster.network.isBehindNAT($0)
+        }
+        .map(\.value.listen).filter(RolloutProber.isPublic).sorted()
         return peers.isEmpty ? nil : peers[ownRounds % peers.count]
     }
 

@@ -1,0 +1,102 @@
+import ClusterModel
+import Membership
+import Records
+import Testing
+import Wire
+
+/// m1 has the database.
+@Suite struct RetirementTests {
+    private func members(_ names: String..., learner: String? = nil) -> [MemberInfo] {
+        names.map { MemberInfo(id: UInt64($0.dropFirst())!, name: $0, learner: $0 == learner) }
+    }
+
+    private func drain(_ bench: Bench) {
+        let mark = MachineMark(cordoned: true, draining: true, movesVolumes: true)
+        bench.commit([
+            .init(key: [], operation: .put(SystemKeys.machineMarks + "m1".utf8, mark.encoded))
+        ])
+    }
+
+    private func without(_ machine: String, _ bench: Bench) -> ClusterView {
+        var view = bench.view
+        view.machines[machine] = nil
+        return view
+    }
+
+    @Test func theDataLeavesFirstThenTheMembershipAndThenTheMachine() {
+        let bench = Bench()
+        var retirement = Retirement(of: "m1", bench.view, isForced: false, mayPromote: true)
+        #expect(retirement.next(bench.view, members: members("m1")) == .drain)
+        drain(bench)
+        retirement.finished(.drain)
+        #expect("\(retirement.next(bench.view, members: members("m1")))".hasPrefix("wait"))
+        bench.run(60)
+        #expect(bench.home != "m1")
+        retirement.soleDomains = ["shop.test"]
+        #expect(
+            "\(retirement.next(bench.view, members: members("m1")))".contains(
+                "shop.test lead only to it"))
+        retirement.soleDomains = []
+        let lists = [
+            members("m1"), members("m1", "m2", learner: "m2"), members("m1", "m2"), members("m2"),
+        ]
+        #expect(
+            lists.map { retirement.next(bench.view, members: $0) }
+                == [.promote("m2"), .wait("'m2' to catch up with the store"), .removeMember, .stop])
+        #expect(retirement.next(without("m1", bench), members: members("m2")) == .forget)
+    }
+
+    @Test(arguments: [
+        ("Standby=5s", Retirement.Step.promoteCopy(volume: "db")), ("", .restore(volume: "db")),
+    ])
+    func theDataOfADeadMachineComesFromItsNewestCopy(options: String, step: Retirement.Step) {
+        let bench = Bench(options)
+        bench.run()
+        let view = without("m1", bench)
+        let retirement = Retirement(of: "m1", view, isForced: false, mayPromote: true)
+        #expect(retirement.next(view, members: members("m1", "m2", "m3")) == step)
+        #expect(retirement.losses(in: view).count == 1)
+        #expect("\(retirement.next(bench.view, members: []))".contains("online again"))
+    }
+
+    /// Neither the run that was under way nor the next one goes back to the older copy.
+    @Test func aMachineThatFailsWhileItIsEmptiedKeepsItsData() {
+        let bench = Bench("Standby=5s")
+        bench.run()
+        let first = Retirement(of: "m1", bench.view, isForced: true, mayPromote: true)
+        drain(bench)
+        let view = without("m1", bench)
+        for retirement in [first, Retirement(of: "m1", view, isForced: true, mayPromote: true)] {
+            #expect(
+                "\(retirement.next(view, members: []))".contains(
+                    "The move continues when it returns"))
+        }
+    }
+
+    @Test(arguments: [(1, 1, 0, 0), (2, 1, 1, 1), (1, 2, 2, 0), (2, 3, 3, 1), (3, 0, 0, 2)])
+    func membersAreOneThreeOrFive(machines: Int, new: Int, joining: Int, promoted: Int) {
+        let bench = Bench(zones: Array(repeating: "a", count: machines))
+        let changes = Membership(bench.view, members: members("m1")).changes(adding: new)
+        #expect((changes.members, changes.promotions.count) == (joining, promoted))
+    }
+
+    @Test func aReplacementDoesNotAddMembers() {
+        let bench = Bench(zones: Array(repeating: "a", count: 6))
+        let changes = Membership(bench.view, members: members("m1", "m2", "m3"), leaving: "m1")
+            .changes(adding: 1)
+        #expect(changes.members == 1 && changes.promotions == [])
+    }
+
+    @Test func theConfigFileFollowsTheMembers() {
+        let all = (1...3).map {
+            EndpointList.Member(
+                MemberInfo(id: UInt64($0), clientAddresses: ["in\($0)"]),
+                outside: $0 == 2 ? "out2" : nil)
+        }
+        let list = EndpointList(
+            ["name", "unknown"], members: all, leaving: 1,
+            answers: ["name": 1, "out2": 2, "in2": 2])
+        #expect(list.entries == ["unknown", "out2"] && list.isUsable)
+        #expect(!EndpointList(["name"], members: all, leaving: 1, answers: ["name": 1]).isUsable)
+    }
+}
