@@ -9,6 +9,8 @@ package struct InstallPlan: Sendable {
         /// Creates the directories of the target.
         case copy(String, to: String)
         case write([UInt8], to: String, mode: UInt32)
+        /// Unpacks a tar archive, with its owners and modes.
+        case unpack(String, into: String)
         /// Erases the disk, and fills it from the definitions in the work directory.
         case partition
         /// Writes a file to the disk, from this sector of 512 bytes.
@@ -29,7 +31,7 @@ package struct InstallPlan: Sendable {
     ) {
         self.work = work
         addBootFiles(of: release, arguments)
-        addState(userData)
+        addState(userData, of: release)
         addDefinitions()
         for (file, _) in Self.embedded {
             steps.append(.copy("\(Self.biosLoader)/\(file)", to: "\(work)/\(file)"))
@@ -53,9 +55,12 @@ package struct InstallPlan: Sendable {
             as: "\(esp)/loader/loader.conf")
     }
 
-    private mutating func addState(_ userData: [UInt8]?) {
+    private mutating func addState(_ userData: [UInt8]?, of release: RunningRelease) {
         let records = "\(work)/state\(Paths.records.dropFirst("/var".count))"
         steps.append(.makeDirectory(records))
+        if release.hasKeptState {
+            steps.append(.unpack(RunningRelease.keptState, into: work + "/state"))
+        }
         if let userData { steps.append(.write(userData, to: records + "/user-data", mode: 0o600)) }
     }
 

@@ -93,6 +93,7 @@ package struct Installer {
             osRelease: text("/usr/lib/os-release"), slot: text(RunningRelease.slotFile))
         let kernel = try? SmallFile.read(release.kernel, limit: Installer.largestKernel)
         release.image = KernelImage(header: kernel ?? [])
+        release.hasKeptState = FileStamp(of: RunningRelease.keptState) != nil
         guard release.image != nil else {
             throw failure("'\(release.kernel)' is missing or damaged")
         }
@@ -106,6 +107,9 @@ package struct Installer {
         case .copy(let source, let target):
             try run(["install", "-D", source, target], "copy '\(source)'")
         case .write(let bytes, let path, let mode): try write(bytes, to: path, mode: mode)
+        case .unpack(let archive, let folder):
+            try run(
+                ["tar", "-xpf", archive, "--numeric-owner", "-C", folder], "unpack '\(archive)'")
         case .partition:
             let options = [
                 "--empty=force", "--dry-run=no", "--seed=random", "--definitions=\(work)",

@@ -6,11 +6,14 @@ package struct RunningRelease: Equatable, Sendable {
     static let root = "/run/martlet-boot/root"
     /// A machine that runs from memory has no such file.
     static let slotFile = "/run/martlet-boot/slot"
+    /// What a takeover keeps of the machine's previous system, as files below /var.
+    static let keptState = "/run/martlet-boot/state.tar"
 
     let version: String
     /// The path of the unified kernel image.
     let kernel: String
     package var image: KernelImage?
+    package var hasKeptState = false
 
     /// The arguments are the texts of os-release and of `slotFile`.
     package init(osRelease: String, slot: String) {

@@ -2,7 +2,7 @@
 package struct TargetDisk: Equatable, Sendable {
     /// This many bytes are read from the start of the disk.
     package static let sampleSize = 1 << 20
-    private static let smallest = 2 << 30
+    package static let smallest = 2 << 30
 
     private let isPartition: Bool
     private let size: Int

@@ -144,9 +144,10 @@ static void enter_root(const char *device, const struct verity *verity) {
 
 static void boot_from_memory(void) {
     struct verity verity = verity_argument("/live/arguments");
-    int kernel = take_live_kernel();
+    int kernel = take_live_file("/live/kernel.efi"), state = take_live_file("/live/state.tar");
     enter_root(attach_live_root(), &verity);
-    keep_live_kernel(kernel);
+    keep_live_file(kernel, "/run/martlet-boot/kernel.efi", 0644);
+    if (state >= 0) keep_live_file(state, KEPT_STATE, 0600);
     mount_state(NULL);
 }
 

@@ -5,6 +5,10 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
+
+// What a takeover keeps of the machine's previous system: the first content of /var.
+#define KEPT_STATE "/run/martlet-boot/state.tar"
 
 enum { digest_size = 32 };
 
@@ -51,6 +55,6 @@ void mount_state(const char *device);
 bool is_live(void);
 // Returns the path of a block device with the root file system and its hash tree.
 const char *attach_live_root(void);
-// Opens the unified kernel image before the root is switched; the second copies it to /run afterwards.
-int take_live_kernel(void);
-void keep_live_kernel(int source);
+// Opens a file of the initrd before the root is switched; the second copies it to /run afterwards.
+int take_live_file(const char *path);
+void keep_live_file(int source, const char *path, mode_t mode);

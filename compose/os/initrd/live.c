@@ -20,17 +20,17 @@ const char *attach_live_root(void) {
     return "/dev/loop0";
 }
 
-int take_live_kernel(void) {
-    int file = open("/live/kernel.efi", O_RDONLY | O_CLOEXEC);
-    unlink("/live/kernel.efi");
+int take_live_file(const char *path) {
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    unlink(path);
     return file;
 }
 
-void keep_live_kernel(int source) {
-    int target = open("/run/martlet-boot/kernel.efi", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+void keep_live_file(int source, const char *path, mode_t mode) {
+    int target = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, mode);
     ssize_t count;
     while ((count = sendfile(target, source, NULL, 1 << 24)) > 0) {}
-    if (count < 0) fail("cannot copy '/live/kernel.efi': %m");
+    if (count < 0) fail("cannot write '%s': %m", path);
     close(target);
     close(source);
 }

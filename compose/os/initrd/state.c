@@ -14,14 +14,25 @@ static void make_folder(const char *path, mode_t mode) {
     if (mkdir(path, mode) != 0 && errno != EEXIST) fail("cannot create '%s': %m", path);
 }
 
-// Nobody can answer questions here. What `-p` cannot repair, the mount gets to judge.
-void check_file_system(const char *program, const char *device) {
+static bool run(const char *const words[]) {
+    int status = -1;
     pid_t child = fork();
     if (child == 0) {
-        execl(program, program, "-p", device, (char *)NULL);
+        execv(words[0], (char *const *)words);
         _exit(127);
     }
-    if (child > 0) waitpid(child, NULL, 0);
+    if (child > 0) waitpid(child, &status, 0);
+    return status == 0;
+}
+
+// Nobody can answer questions here. What `-p` cannot repair, the mount gets to judge.
+void check_file_system(const char *program, const char *device) {
+    run((const char *[]){program, "-p", device, NULL});
+}
+
+static void unpack_kept_state(void) {
+    const char *words[] = {"/usr/bin/tar", "-xpmf", KEPT_STATE, "--numeric-owner", "-C", "/var", NULL};
+    if (access(KEPT_STATE, F_OK) == 0 && !run(words)) fail("cannot unpack '%s'", KEPT_STATE);
 }
 
 static void bind_folder(const char *target, mode_t mode) {
@@ -35,6 +46,7 @@ void mount_state(const char *device) {
     if (device) check_file_system("/usr/sbin/e2fsck", device);
     if (device) mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
     else mount_or_fail("tmpfs", "/var", "tmpfs", MS_NOATIME, "mode=755,size=75%");
+    unpack_kept_state();
     make_folder(STATE, 0700);
     make_folder(STATE "/etc", 0755);
     make_folder(STATE "/etc.work", 0700);
