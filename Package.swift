@@ -248,6 +248,12 @@ let package = Package(
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
+        library(
+            "cluster/Membership",
+            [
+                "ClusterModel", "VolumeControl", "Volumes", "ImageCatalog", "Placement", "Records",
+                "Problems", "NetworkModel", "UnitFiles", "Wire", "Base",
+            ]),
         library("cluster/Tunnels", ["Client", "RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
         library(
@@ -427,19 +433,22 @@ let package = Package(
         library(
             "provision/Provisioner",
             [
-                "PlatformData",
+                "PlatformData", "ClusterModel",
                 "NetworkModel", "CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS",
                 "Base",
             ]),
         library(
             "provision/Join",
             ["ClusterModel", "Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
+        library(
+            "provision/Takeover",
+            ["Join", "Installer", "ClusterModel", "NetworkModel", "EventLoop", "Base"]),
         program(
             "provision/martlet-provision",
             [
                 "ClusterModel", "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain",
                 "EventLoop", "Prometheus", "Provisioner", "CloudConfig", "PlatformData", "Fetch",
-                "Roff", "SystemdBus", "Base", argumentParser,
+                "NetworkModel", "Roff", "SystemdBus", "Base", argumentParser,
             ]),
         // cli
         library("cli/KeyImport", ["Base"]),
@@ -454,7 +463,7 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "VolumeControl", "VolumeFiles", "Volumes",
+                "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover",
                 "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
                 "Daemon",
                 "Tickets",
@@ -536,6 +545,8 @@ let package = Package(
         library(
             "cli/Command",
             [
+                "Takeover", "Membership", "CloudConfig", "Provisioner", "Join", "IngressModel",
+                "NetworkModel", "UserOperations",
                 "ComposeCommands",
                 "IngressCommands", "Problems",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
@@ -566,7 +577,7 @@ let package = Package(
             [
                 "UpdateSimulation", "UpdateEngine", "Leading", "Compose", "Projects",
                 "RolloutEngine", "Plans",
-                "VolumeControl", "Problems", "NetworkModel", "Offers",
+                "Membership", "VolumeControl", "Problems", "NetworkModel", "Offers",
                 "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
                 "Volumes", "Wire", "Base",
             ]),
@@ -644,7 +655,7 @@ let package = Package(
             "VolumeControlTests",
             [
                 "VolumeControl", "Volumes", "Problems", "Placement", "Records", "ClusterModel",
-                "UnitFiles", "Wire", "Base",
+                "Membership", "UnitFiles", "Wire", "Base",
             ]),
         tests(
             "VolumeFilesTests",
@@ -717,6 +728,9 @@ let package = Package(
             "RolloutEngineTests",
             ["RolloutEngine", "Placement", "Base", "ClusterModel", "Volumes", "Wire"]),
         tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
+        tests(
+            "TakeoverTests",
+            ["Takeover", "CloudConfig", "PlatformData", "Join", "NetworkModel", "Base"]),
         tests("InstallerTests", ["Installer", "BootSlots"]),
         tests("UpdateSimulationTests", ["UpdateSimulation"]),
         tests("HouseTests", []),

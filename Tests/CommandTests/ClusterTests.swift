@@ -58,6 +58,34 @@ import Testing
         }
     }
 
+    @Test func aContextAndAPackedCredentialNameTheirClusters() throws {
+        stage.environment["HOME"] = stage.folder
+        #expect(
+            initialize() == 0
+                && initialize(["--context", "test", "--member", "10.0.0.2"], in: "second") == 0)
+        let pack = { (more: [String]) in
+            #expect(
+                stage.run(["cluster", "credential"] + more, atHost: false) == 0, "\(stage.err)")
+            return stage.out
+        }
+        let (first, second) = (pack([]), pack(["--context", "test"]))
+        #expect(first != second && pack(["--config", stage.folder + "/second/config"]) == second)
+        stage.environment["MARTLET_CONTEXT"] = "test"
+        #expect(pack([]) == second && pack(["--context", "default"]) == first)
+        stage.environment = ["MARTLET_CREDENTIAL": "\"\(first)\r\n\""]
+        #expect(pack([]) == first)
+        stage.environment = [
+            "MARTLET_CREDENTIAL": String(first.dropLast(40)), "HOME": stage.folder,
+        ]
+        #expect(stage.run(["status"], atHost: false) == 2 && stage.err.contains("cut short"))
+        #expect(
+            stage.run(["status", "--context", "tset"], atHost: false) == 2
+                && stage.err.contains("'test'"))
+        #expect(
+            stage.run(["status", "--context", "../x"], atHost: false) == 2
+                && stage.err.contains("invalid context"))
+    }
+
     @Test func nothingIsOverwritten() throws {
         #expect(initialize() == 0)
         let before = try text(folder + "/member.yaml")

@@ -21,7 +21,8 @@ enum Layers {
         "UserOperations", "Projects", "VolumeControl", "Leading",
         "ImageCatalog", "ImageFormat", "PlatformData",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
-        "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress",
+        "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress", "Membership",
+        "Takeover",
     ]
 
     /// The system modules that all other targets may import.

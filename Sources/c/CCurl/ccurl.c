@@ -34,6 +34,18 @@ static bool prepare(void) {
     return is_ready;
 }
 
+// The libcurl of a kit runs on systems that keep their CAs elsewhere than Debian does.
+static CURL *new_transfer(void) {
+    static const char *const bundles[] = {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+                                          "/etc/ssl/cert.pem"};
+    CURL *easy = curl.easy_init();
+    if (!easy || access("/etc/ssl/certs/ca-certificates.crt", F_OK) == 0) return easy;
+    for (size_t i = 0; i < sizeof bundles / sizeof bundles[0]; i++) {
+        if (access(bundles[i], R_OK) == 0) curl.easy_setopt(easy, CURLOPT_CAINFO, bundles[i]);
+    }
+    return easy;
+}
+
 static int ccurl_watch(CURL *easy, curl_socket_t socket, int what, void *epoll, void *known) {
     (void)easy;
     (void)known;
@@ -64,7 +76,7 @@ CURLM *ccurl_open(int epoll, int (*wake)(CURLM *, long, void *), void *context,
 
 CURL *ccurl_get(const char *url, const char *agent, long milliseconds,
           size_t (*take)(char *, size_t, size_t, void *), void *context) {
-    CURL *easy = curl.easy_init();
+    CURL *easy = new_transfer();
     if (!easy) return NULL;
     curl.easy_setopt(easy, CURLOPT_URL, url);
     curl.easy_setopt(easy, CURLOPT_USERAGENT, agent);
@@ -118,7 +130,7 @@ const char *ccurl_words(CURLcode code) { return curl.easy_strerror(code); }
 
 CURL *ccurl_session(const char *agent, long seconds) {
     if (!prepare()) return NULL;
-    CURL *easy = curl.easy_init();
+    CURL *easy = new_transfer();
     if (!easy) return NULL;
     curl.easy_setopt(easy, CURLOPT_USERAGENT, agent);
     curl.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");

@@ -116,8 +116,7 @@ package struct BackupVerb: Verb {
 
     /// The CAs that the command trusts; none without TLS.
     private func authorities(_ session: CommandContext) throws(CommandError) -> [PublicKey] {
-        guard let file = try session.tlsFiles()?.caCertificate else { return [] }
-        return try Certificate.read(path: file).compactMap(\.publicKey)
+        try session.tlsFiles()?.authorities().compactMap(\.publicKey) ?? []
     }
 
     /// A backup holds what the member has applied, and must not pass for all that it has.

@@ -8,6 +8,7 @@
 /// - `ImagePush` builds the images that have changed with the local tool, and sends them to the cluster.
 /// - `JournalPrinter` and `RemoteCommand` are the logs and the exec of units and of Compose services.
 /// - `OperationRunner` waits for an operation of the cluster layer.
+/// - `OperatorFolder` is the folder of `cluster init`, and `MemberFollowing` keeps its members current.
 /// - `JoinPortClient` and `RotationFiles` are what a recovery shares with a rotation of the CA.
 ///
 /// Imports: `CommandBase`, `UserOperations`, `Client`, `RPC`, `TLS`, and the libraries that define

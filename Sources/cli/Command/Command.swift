@@ -2,16 +2,20 @@
 ///
 /// One ArgumentParser tree, rooted at `Martlet`, defines parsing, help, shell completions and man
 /// pages. Its verbs are in the targets named `…Commands`, which compile in parallel. Only
-/// `martlet status`, which spans them, is here.
+/// those that span them are here: `status`, `health`, and the verbs in Setup, which bring machines into a
+/// cluster over SSH and take them out of it.
 ///
 /// - `run` is the entry point. It takes the arguments, environment and terminal as parameters, so
 ///   tests run the whole program in their own process.
 /// - Every command accepts the global options (`GlobalOptions`); only the root's help lists them.
 /// - `CommandLookup` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
 ///   fleetctl and kubectl to ours.
+/// - `RemoteHost` runs services/takeover/host.sh on a machine, and `HostSurvey` checks machines with it.
+/// - `InstallationRun` performs an `Installation`, and `RetirementRun` a `Retirement`.
+/// - `Founding` sets up the first members of a cluster, and `Growth` further machines.
 ///
 /// Imports: `CommandBase`, `ClusterQueries`, the targets of commands, the daemons' `…Config` targets,
-/// `Daemon`, `Roff`, ArgumentParser.
+/// `Takeover`, `Membership`, `Daemon`, `Roff`, ArgumentParser.
 /// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
 package import CommandBase

@@ -52,9 +52,10 @@ package struct ClusterNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
             "cluster",
-            "Create a cluster's credentials and join tokens, rotate its CA, or recover it.",
+            "Create a cluster, manage its credentials and join tokens, or recover it.",
             [
-                ClusterInitVerb.self, JoinTokenNoun.self, RotateCAVerb.self,
+                ClusterCreateVerb.self, ClusterInitVerb.self, ClusterCredentialVerb.self,
+                JoinTokenNoun.self, RotateCAVerb.self,
                 ClusterRecoverVerb.self, ClusterForgetVerb.self,
             ])
     }
@@ -68,6 +69,7 @@ package struct MachineNoun: ParsableCommand {
             "machine", "Manage the machines that run units.",
             [
                 MachineListVerb.self, MachineShowVerb.self, MachineWhyVerb.self,
+                MachineAddVerb.self, MachineReplaceVerb.self, MachineRetireVerb.self,
                 MachineLabelVerb.self,
                 MachineCordonVerb.self, MachineUncordonVerb.self, MachineDrainVerb.self,
                 MachineRemoveVerb.self, MachineResetVerb.self, MachineShellVerb.self,

@@ -83,7 +83,8 @@ package struct ClusterSimulation {
         let general = ClusterFault.allCases.map { "\($0)" }
         return general + HandoverFault.allCases.map { "\($0)" }.filter { !general.contains($0) }
     }()
-    package static let actions = OperatorAction.allCases.map { "\($0)" }
+    package static let actions =
+        OperatorAction.allCases.map { "\($0)" } + [SimulatedRetirements.action]
 
     package static func run(_ options: Options) -> Report {
         let world = World(options)

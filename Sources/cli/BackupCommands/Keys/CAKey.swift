@@ -1,5 +1,6 @@
 internal import BackupOperations
 internal import Base
+internal import ClusterQueries
 internal import CommandBase
 internal import Daemon
 internal import Disk
@@ -26,7 +27,7 @@ extension CAKey {
         }
     }
 
-    /// Those beside the CA certificate that the command is configured with.
+    /// Those of the operator's folder, or beside the CA certificate that the command is configured with.
     static func atHand(_ session: CommandContext) -> [CAKey] {
         all(in: directory(session) ?? machineDirectory)
     }
@@ -34,6 +35,8 @@ extension CAKey {
     static let machineDirectory = "/etc/martlet/pki"
 
     static func directory(_ session: CommandContext) -> String? {
-        (try? session.tlsFiles()).map { PrivateFile(path: $0.caCertificate).directory }
+        if let folder = OperatorFolder.find(session) { return folder.path + "/pki" }
+        guard let files = try? session.tlsFiles(), files.areFiles else { return nil }
+        return PrivateFile(path: files.caCertificate).directory
     }
 }

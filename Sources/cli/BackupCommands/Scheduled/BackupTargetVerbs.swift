@@ -201,11 +201,12 @@ extension BackupTarget {
 extension ClusterDirectory {
     /// Another cluster's directory would lose the address of its own backups.
     fileprivate func checkIsOfCluster(_ session: CommandContext) throws(CommandError) {
-        guard let file = try session.tlsFiles()?.caCertificate else { return }
-        let trusted = try Certificate.read(path: file).compactMap { $0.publicKey?.pem }
+        guard let files = try session.tlsFiles() else { return }
+        let trusted = try files.authorities().compactMap { $0.publicKey?.pem }
         guard keys.contains(where: { trusted.contains($0.key.publicKey.pem) }) else {
             throw .failed(
-                "'\(path)' is the directory of another cluster: its CA is not in '\(file)'")
+                "'\(path)' is the directory of another cluster: its CA is not in '\(files.caCertificate)'"
+            )
         }
     }
 }

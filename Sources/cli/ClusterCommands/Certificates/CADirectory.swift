@@ -111,12 +111,12 @@ struct CADirectory {
 }
 
 /// How long a certificate is valid.
-enum Validity {
+package enum Validity {
     static let day: Int64 = 86_400
     /// Clocks differ: what is made now is already valid where it is a little earlier.
     static let backward: Int64 = 600
 
-    static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
+    package static var now: Int64 { Int64(Loop.wallClock.nanoseconds / 1_000_000_000) }
 
     static func of(_ days: Int, from now: Int64) -> Issuer.Validity {
         Issuer.Validity(from: now - backward, to: now + Int64(days) * day)

@@ -1,10 +1,11 @@
 internal import Base
-internal import CommandBase
-internal import Join
+package import ClusterQueries
+package import CommandBase
+package import Join
 internal import TLS
 
 /// The files that `martlet cluster init` writes for a new cluster.
-struct ClusterFiles {
+package struct ClusterFiles {
     struct File {
         var name: String
         var bytes: [UInt8]
@@ -17,11 +18,15 @@ struct ClusterFiles {
     let sshKeys: [String]
     let storeOptions: [StoreOption]
     let hasFirewall: Bool
-    let token: JoinToken
+    package let token: JoinToken
+    /// The containers' range; nil for the default.
+    package var range: String?
+    /// Where the operator reaches the members, if not at their addresses in the cluster.
+    package var outsideHosts: [String]?
     private let issuer: Issuer
     private let root: CertifiedKey
 
-    init(
+    package init(
         members: [ClusterMember], sshKeys: [String], storeOptions: [StoreOption], hasFirewall: Bool,
         now: Int64
     ) {
@@ -37,29 +42,31 @@ struct ClusterFiles {
         token = JoinToken(caHash: issuer.certificate.fingerprint)
     }
 
-    var all: [File] {
+    private var all: [File] {
         [
             File(name: "pki/ca.key", bytes: issuer.key.pem, isSecret: true),
             File(name: "member.yaml", bytes: cloudConfig(.member), isSecret: true),
             File(name: "worker.yaml", bytes: cloudConfig(.worker), isSecret: true),
-        ] + credentials(in: "pki")
+        ] + credentials
     }
 
-    /// What the operator needs. The config comes last, and names the others in `folder` beside it.
-    func credentials(in folder: String) -> [File] {
-        let endpoints = members.map { Join.endpoint($0.address, Join.storeClientPort) }
+    /// What the operator needs. The config comes last.
+    private var credentials: [File] {
+        let endpoints = (outsideHosts ?? members.map(\.address)).map {
+            Join.endpoint($0, Join.storeClientPort)
+        }
         let config = """
             # Client configuration for 'martlet'. Paths are relative to this file.
             store = \(endpoints.joined(separator: ","))
-            ca-file = \(folder)/ca.crt
-            cert-file = \(folder)/client-root.crt
-            key-file = \(folder)/client-root.key
+            ca-file = pki/ca.crt
+            cert-file = pki/client-root.crt
+            key-file = pki/client-root.key
 
             """
         return [
-            File(name: "\(folder)/ca.crt", bytes: issuer.certificate.pem, isSecret: false),
-            File(name: "\(folder)/client-root.crt", bytes: root.certificate.pem, isSecret: false),
-            File(name: "\(folder)/client-root.key", bytes: root.key.pem, isSecret: true),
+            File(name: "pki/ca.crt", bytes: issuer.certificate.pem, isSecret: false),
+            File(name: "pki/client-root.crt", bytes: root.certificate.pem, isSecret: false),
+            File(name: "pki/client-root.key", bytes: root.key.pem, isSecret: true),
             File(name: "config", bytes: Array(config.utf8), isSecret: false),
         ]
     }
@@ -71,7 +78,8 @@ struct ClusterFiles {
         if !sshKeys.isEmpty {
             lines += ["ssh_authorized_keys:"] + sshKeys.map { "  - \(quoted($0))" }
         }
-        lines += ["martlet:", "  network: true", "  firewall: \(hasFirewall)"]
+        let network = range.map { "{range: \($0)}" } ?? "true"
+        lines += ["martlet:", "  network: \(network)", "  firewall: \(hasFirewall)"]
         lines += ["  cluster:", "    role: \(role.rawValue)", "    members:"]
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")
@@ -89,8 +97,34 @@ struct ClusterFiles {
             + String(decoding: pem, as: UTF8.self).split(separator: "\n").map { "      \($0)" }
     }
 
+    package func write(into folder: String) throws(CommandError) {
+        try ClusterFiles.write(all, into: folder)
+    }
+
+    /// Removes what an interrupted `write` has left.
+    package func removeRemains(in folder: String) {
+        for file in all { Descriptor.remove("\(folder)/\(file.name)") }
+    }
+
+    /// Copies the credentials of a folder to the config file at `path`, which must not exist.
+    package static func install(from folder: OperatorFolder, as path: String) throws(CommandError) {
+        let pki = "pki-\(folder.authorities[0].prefix(8))"
+        var files: [File] = []
+        for name in ["ca.crt", "client-root.crt", "client-root.key"] {
+            let bytes = try Descriptor.readAll(path: "\(folder.path)/pki/\(name)")
+            files.append(
+                File(name: "\(pki)/\(name)", bytes: bytes, isSecret: name.hasSuffix(".key")))
+        }
+        let config = try Descriptor.readAll(path: folder.config)
+            .replacing(Array("= pki/".utf8), with: Array("= \(pki)/".utf8))
+        files.append(File(name: OperatorFolder.pointerName, bytes: folder.pointer, isSecret: false))
+        let directory = String(path.dropLast("/config".count))
+        for file in files { Descriptor.remove("\(directory)/\(file.name)") }
+        try write(files + [File(name: "config", bytes: config, isSecret: false)], into: directory)
+    }
+
     /// Writes all files or none, and never replaces one.
-    static func write(_ files: [File], into folder: String) throws(CommandError) {
+    private static func write(_ files: [File], into folder: String) throws(CommandError) {
         let paths = files.map { "\(folder)/\($0.name)" }
         if let path = paths.first(where: Descriptor.exists) {
             throw .failed("'\(path)' already exists; nothing was written. Choose another directory")

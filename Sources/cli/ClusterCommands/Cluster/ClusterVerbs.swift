@@ -25,12 +25,13 @@ package struct ClusterInitVerb: Verb {
             more: """
                 Machines that boot with member.yaml form the cluster, and machines that boot with \
                 worker.yaml join it. No file is ever overwritten. If there is no \
-                ~/.config/martlet/config, your credentials are also installed there.
+                ~/.config/martlet/config, your credentials are also installed there; with --context, as \
+                that context. 'martlet cluster create' does all this for running machines.
                 """)
     }
 
     @Argument(help: "The output directory. It is created if it does not exist.")
-    package var dir = "martlet-cluster"
+    package var dir = OperatorFolder.standardName
 
     @Option(
         help: ArgumentHelp(
@@ -63,8 +64,9 @@ package struct ClusterInitVerb: Verb {
         if let error = session.daemonParsers.errors(in: files.storeOptions).first {
             throw .usage(error.message)
         }
-        try ClusterFiles.write(files.all, into: dir)
-        let installed = install(files, session)
+        let context = try UserContext(session)
+        try files.write(into: dir)
+        let installed = noInstall ? nil : context.path.flatMap { install(as: $0, session) }
         if files.members.count.isMultiple(of: 2) {
             session.note(
                 "\(files.members.count) members tolerate no more failures than "
@@ -116,16 +118,13 @@ package struct ClusterInitVerb: Verb {
     }
 
     /// The path of the installed config; nil if it was not installed.
-    private func install(_ files: ClusterFiles, _ session: CommandContext) -> String? {
-        guard !noInstall, let path = session.userConfigPath else { return nil }
+    private func install(as path: String, _ session: CommandContext) -> String? {
         guard !Descriptor.exists(path) else {
             session.note("'\(path)' already exists and was not changed")
             return nil
         }
         do {
-            try ClusterFiles.write(
-                files.credentials(in: "pki-\(files.token.caHash.prefix(8))"),
-                into: String(path.dropLast("/config".count)))
+            try ClusterFiles.install(from: OperatorFolder(dir), as: path)
             return path
         } catch {
             session.note("your credentials were not installed as '\(path)': \(error.message)")

@@ -36,6 +36,7 @@ final class ChangeChannel {
     }
 
     func close() {
+        interrupt.close()
         let _: LeaseRevokeResponse? = try? session.call("revoke the lease") {
             $0.revoke(
                 LeaseRevokeRequest(id: lease),

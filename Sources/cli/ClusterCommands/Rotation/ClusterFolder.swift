@@ -10,8 +10,8 @@ internal import TLS
 /// pki/previous keeps the earlier CAs' keys, because the backups of their time are encrypted with them.
 struct ClusterFolder {
     let path: String
-    /// The config file that `cluster init` may have installed.
-    let installedConfig: String?
+    /// The config files among which `cluster init` may have installed one.
+    let installedConfigs: [String]
 
     var config: String { "\(path)/config" }
     var pki: String { "\(path)/pki" }
@@ -94,11 +94,9 @@ struct ClusterFolder {
         Descriptor.remove(list)
     }
 
-    /// The folder's, and those of the two config files if they are root's in this cluster.
+    /// The folder's, and those of the config files if they are root's in this cluster.
     private func credentials(_ authorities: Authorities) -> [RootCredentials] {
-        let others = [config, installedConfig].compactMap {
-            $0.flatMap(RootCredentials.init(config:))
-        }
+        let others = ([config] + installedConfigs).compactMap(RootCredentials.init(config:))
         return [root]
             + others.filter {
                 guard $0 != root, let own = $0.own else { return false }

@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Join
@@ -30,8 +31,12 @@ package struct RotateCAVerb: Verb {
                 """)
     }
 
-    @Argument(help: "The directory that 'martlet cluster init' wrote.") package var dir =
-        "martlet-cluster"
+    @Argument(
+        help: """
+            The directory that 'martlet cluster init' wrote. Default: martlet-cluster, or else the one \
+            that your credentials came from.
+            """)
+    package var dir: String?
     @Flag(help: "Stop when all machines trust both CAs, and the directory issues with the new one.")
     package var prepare = false
     @Option(
@@ -48,7 +53,10 @@ package struct RotateCAVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let folder = ClusterFolder(path: dir, installedConfig: session.userConfigPath)
+        let standard = OperatorFolder.standardName
+        let path = dir ?? (Descriptor.exists(standard) ? nil : OperatorFolder.find(session)?.path)
+        let folder = ClusterFolder(
+            path: path ?? standard, installedConfigs: try UserContext(session).allPaths)
         try folder.check()
         let run = RotationRun(
             Rotation(skipping: skip, onlyPrepares: prepare), folder,
@@ -83,7 +91,7 @@ package struct RotateCAVerb: Verb {
         (options.ca, options.cert, options.key) = (
             folder.root.ca, folder.root.certificate, folder.root.key
         )
-        (options.user, options.passwordFile) = (nil, nil)
+        (options.user, options.passwordFile, options.context) = (nil, nil, nil)
         return CommandContext(
             session.terminal, options, environment: [:], daemonParsers: session.daemonParsers,
             on: session.loop)
@@ -115,7 +123,7 @@ package struct RotateCAVerb: Verb {
             authorities.phase == .done
             ? [
                 "Replaced the CA. The new one is valid until \(end).",
-                "\(dir) has the new credentials and cloud-configs. Replace your copies of them.",
+                "\(folder.path) has the new credentials and cloud-configs. Replace your copies of them.",
                 "Keep \(folder.pki)/previous for as long as you keep earlier backups.",
                 "If the old key has leaked, set a new backup target: it opens all volumes in this one.",
             ]

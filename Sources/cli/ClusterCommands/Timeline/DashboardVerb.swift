@@ -93,7 +93,7 @@ package struct DashboardVerb: Verb {
     private func startServer(_ session: CommandContext, onExit: @escaping () -> Void)
         throws(CommandError) -> Child
     {
-        guard session.usedCredentials == nil else {
+        guard session.usedCredentials == nil, try session.tlsFiles()?.areFiles != false else {
             throw .failed("no dashboard is running. Start martlet-update-server, and use --url")
         }
         let files = try session.tlsFiles().map {

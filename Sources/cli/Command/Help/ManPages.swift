@@ -85,6 +85,9 @@ package enum ManPages {
     private static let variables: KeyValuePairs = [
         "MARTLET_HOST": "Default for --host.",
         "MARTLET_CONFIG": "Default for --config.",
+        "MARTLET_CONTEXT": "Default for --context.",
+        "MARTLET_CREDENTIAL":
+            "The output of 'martlet cluster credential', in place of a config file and its certificates.",
         "MARTLET_CA, MARTLET_CERT, MARTLET_KEY": "Defaults for --ca, --cert and --key.",
         "MARTLET_USER, MARTLET_PASSWORD_FILE": "Defaults for --user and --password-file.",
         "MARTLET_NAMESPACE": "Default for --namespace.",

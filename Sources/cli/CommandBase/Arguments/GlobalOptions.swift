@@ -19,6 +19,12 @@ package struct GlobalOptions: ParsableArguments {
 
     @Option(
         help: GlobalOptions.help(
+            "Use the cluster of this name, whose config file is "
+                + "~/.config/martlet/contexts/NAME/config. Default: MARTLET_CONTEXT.", "name"))
+    package var context: String?
+
+    @Option(
+        help: GlobalOptions.help(
             "CA certificate (PEM) to verify the server with. Enables TLS 1.3 on TCP connections. "
                 + "Default: MARTLET_CA, then the config file, then no TLS.", "file"))
     package var ca: String?
@@ -66,7 +72,8 @@ package struct GlobalOptions: ParsableArguments {
 
     /// The options above that take a value. `CommandLookup` needs them before the parser has run.
     package static let namesWithValue = [
-        "--host", "--config", "--ca", "--cert", "--key", "--timeout", "--user", "--password-file",
+        "--host", "--config", "--context", "--ca", "--cert", "--key", "--timeout", "--user",
+        "--password-file",
         "--namespace",
     ]
 

@@ -2,31 +2,50 @@ internal import Daemon
 
 /// The CLI's config file: where the cluster is, and the certificates to reach it with.
 package struct ClientConfig: Equatable {
-    var path: String
-    var store: String?
+    /// The name of the variable, if the settings come from a `credential`.
+    package private(set) var path: String
+    package private(set) var store: String?
     package var ca: String?
     package var certificate: String?
     package var key: String?
+    private(set) var credential: PackedCredential?
 
     static let machinePath = "/etc/martlet/cluster.conf"
 
-    /// Nil without a home directory.
-    static func userPath(_ environment: [String: String]) -> String? {
-        environment["HOME"].flatMap { $0.isEmpty ? nil : "\($0)/.config/martlet/config" }
+    /// Whether it is a file that belongs to the user, and not to a machine of the cluster.
+    package var isUsersFile: Bool { credential == nil && path != ClientConfig.machinePath }
+
+    package static func find(_ session: CommandContext) throws(CommandError) -> Self? {
+        try find(session.globalOptions, session.environment)
     }
 
-    /// The file given by `--config` or `MARTLET_CONFIG`. Otherwise the first default file that
-    /// exists, unless a host was given: the default's certificates may be for another cluster.
+    /// Flags come before variables, and a file before a credential and a context. Without any of them it
+    /// is the first default file that exists, unless a host was given: the default's certificates may be
+    /// for another cluster.
     static func find(_ reach: GlobalOptions, _ environment: [String: String]) throws(CommandError)
         -> Self?
     {
         let variable = { environment[$0].flatMap { $0.isEmpty ? nil : $0 } }
+        guard reach.config == nil || reach.context == nil else {
+            throw .usage("--config and --context each choose a cluster; use one of them")
+        }
+        let context = try UserContext(reach, environment)
+        if reach.context != nil { return try Self(path: context.existingPath()) }
         if let named = reach.config ?? variable("MARTLET_CONFIG") { return try Self(path: named) }
+        if let text = variable(PackedCredential.variable) {
+            return Self(try PackedCredential(text))
+        }
+        if context.name != nil { return try Self(path: context.existingPath()) }
         guard reach.host == nil, variable("MARTLET_HOST") == nil,
-            let path = [userPath(environment), machinePath].compactMap({ $0 })
-                .first(where: Descriptor.exists)
+            let path = [context.path, machinePath].compactMap({ $0 }).first(
+                where: Descriptor.exists)
         else { return nil }
         return try Self(path: path)
+    }
+
+    private init(_ credential: PackedCredential) {
+        (self.credential, path, store) = (credential, PackedCredential.variable, credential.store)
+        (ca, certificate, key) = PackedCredential.names
     }
 
     /// Relative paths in the file are relative to its folder.

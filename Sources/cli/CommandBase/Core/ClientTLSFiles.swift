@@ -6,6 +6,10 @@ package struct ClientTLSFiles: Equatable {
     package var caCertificate: String
     package var certificate: String?
     package var key: String?
+    private let credential: PackedCredential?
+
+    /// Whether other programs can open them.
+    package var areFiles: Bool { credential == nil }
 
     /// Nil if no CA certificate is configured, which means no TLS.
     init?(_ reach: GlobalOptions, _ environment: [String: String], _ config: ClientConfig? = nil)
@@ -33,15 +37,25 @@ package struct ClientTLSFiles: Equatable {
             }
             return nil
         }
-        self.caCertificate = authority
+        (caCertificate, credential) = (authority, config?.credential)
+    }
+
+    /// `path` is one of the three.
+    package func read(_ path: String) throws(CommandError) -> [UInt8] {
+        if let part = credential?.part(at: path) { return part }
+        return try Descriptor.readAll(path: path)
+    }
+
+    package func authorities() throws(CommandError) -> [Certificate] {
+        try Certificate.all(in: read(caCertificate), from: caCertificate)
     }
 
     func keyring() throws(CommandError) -> Keyring {
-        let authorities = try Certificate.read(path: caCertificate)
+        let authorities = try authorities()
         var papers: CertifiedKey?
         if let certificate, let key {
-            let chain = try Certificate.read(path: certificate)
-            let text = try Descriptor.readAll(path: key)
+            let chain = try Certificate.all(in: read(certificate), from: certificate)
+            let text = try read(key)
             do throws(CertificateError) {
                 papers = try CertifiedKey(chain: chain, keys: text.span)
             } catch {
@@ -59,7 +73,12 @@ package struct ClientTLSFiles: Equatable {
 extension Certificate {
     /// Reads all certificates in a PEM file.
     package static func read(path: String) throws(CommandError) -> [Certificate] {
-        let text = try Descriptor.readAll(path: path)
+        try all(in: Descriptor.readAll(path: path), from: path)
+    }
+
+    fileprivate static func all(in text: [UInt8], from path: String) throws(CommandError)
+        -> [Certificate]
+    {
         do throws(CertificateError) {
             return try Certificate.all(pem: text.span)
         } catch {

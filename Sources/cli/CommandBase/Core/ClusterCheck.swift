@@ -20,6 +20,7 @@ package struct ClusterCheck {
     }
 
     private let config: String
+    private let remembers: Bool
     private let authority: String
     private let access: ClusterAccess
     private let session: CommandContext
@@ -36,7 +37,7 @@ package struct ClusterCheck {
         }
         guard let authority = access.keyring?.context.authorities.first else { return nil }
         (self.config, self.authority) = (config.path, authority.fingerprint)
-        (self.access, self.session) = (access, session)
+        (self.access, self.session, remembers) = (access, session, config.isUsersFile)
     }
 
     /// The ID of the cluster to use; 0 if none is known and no member responds.
@@ -50,7 +51,7 @@ package struct ClusterCheck {
                     + (known == 0 ? "" : ". It was last used with \(Hex.id(known))")
                     + ". Take the wrong address out of 'store', and shut that machine down")
         }
-        guard first.id != known else { return known }
+        guard first.id != known, remembers else { return first.id }
         if known != 0 { try checkFounding(of: first.id, at: first.host, known: known) }
         // A config file in a read-only place works without the memory.
         try? SmallFile.replace(path, Array("\(authority) \(Hex.id(first.id))\n".utf8))
@@ -65,19 +66,9 @@ package struct ClusterCheck {
 
     /// The clusters that the members name in their handshakes, in the order of the addresses.
     private func survey() -> [(host: Address, id: UInt64)] {
-        var ids = [UInt64?](repeating: nil, count: access.hosts.count)
-        let channels = access.hosts.enumerated().map { index, host in
-            let channel = access.channel(to: host, on: session.loop)
-            channel.onUp = { ids[index] = $0.clusterID }
-            channel.onDown = { _ in ids[index] = ids[index] ?? 0 }
-            channel.start()
-            return channel
-        }
         let limit = min(session.retryPolicy.timeout ?? Limits.timeout, Limits.memberTimeout)
-        _ = session.loop.run(for: limit) { !ids.contains(nil) || ids.contains { ($0 ?? 0) != 0 } }
-        _ = session.loop.run(for: Limits.otherMembers) { !ids.contains(nil) }
-        for channel in channels { channel.close() }
-        return zip(access.hosts, ids).map { (host: $0, id: $1 ?? 0) }.filter { $0.id != 0 }
+        return access.greet(on: session.loop, within: limit, othersWithin: Limits.otherMembers)
+            .map { (host: $0.host, id: $0.hello.clusterID) }
     }
 
     private func checkFounding(of id: UInt64, at host: Address, known: UInt64) throws(CommandError)

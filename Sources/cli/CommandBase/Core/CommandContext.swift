@@ -11,7 +11,7 @@ package final class CommandContext {
     package let loop: Loop
     package let globalOptions: GlobalOptions
     package let daemonParsers: DaemonParsers
-    private let environment: [String: String]
+    let environment: [String: String]
     /// The last word of the command's name.
     package var verbName = ""
     package var clusterCheck = ClusterCheck.Policy.refuse
@@ -60,8 +60,6 @@ package final class CommandContext {
         cachedClient = client
         return client
     }
-
-    package var userConfigPath: String? { ClientConfig.userPath(environment) }
 
     package func tlsFiles() throws(CommandError) -> ClientTLSFiles? {
         try ClientTLSFiles(
@@ -117,7 +115,8 @@ package final class CommandContext {
         return ClusterAccess(hosts, try keyring()).client(on: loop, as: credentials)
     }
 
-    package func close() { cachedClient?.close() }
+    /// The next call connects again, with the config file as it is then.
+    package func close() { cachedClient.take()?.close() }
 
     /// The environment for a child process: that of the CLI, and `more`.
     package func environment(adding more: [(String, String)]) -> [String] {
@@ -189,7 +188,7 @@ package final class CommandContext {
             globalOptions.config ?? variable("MARTLET_CONFIG") == nil,
             globalOptions.ca ?? variable("MARTLET_CA") == nil
         else { return nil }
-        return [userConfigPath, ClientConfig.machinePath].compactMap { $0 }
+        return [(try? UserContext(self))?.path, ClientConfig.machinePath].compactMap { $0 }
             .first(where: Descriptor.exists)
     }
 

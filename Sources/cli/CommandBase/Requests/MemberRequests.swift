@@ -1,31 +1,8 @@
-internal import Base
 internal import Client
-internal import EventLoop
 package import Wire
 
 extension CommandContext {
     package func members() throws(CommandError) -> MemberListResponse {
         try call("list members") { $0.members(self.retryPolicy, then: $1) }
-    }
-
-    /// A leader hands over before it is removed, and its successor is busy until its first commit.
-    @discardableResult
-    package func remove(_ member: MemberInfo) throws(CommandError) -> MemberListResponse {
-        let deadline = Loop.clock + (retryPolicy.timeout ?? Limits.timeout)
-        while true {
-            let answer: MemberListResponse? = try call("remove member '\(member.name)'") {
-                client, then in
-                client.removeMember(MemberRemoveRequest(id: member.id), retryPolicy) { result in
-                    if case .failure(let failure) = result, failure.code == .membershipBusy,
-                        Loop.clock < deadline
-                    {
-                        return then(.success(nil))
-                    }
-                    then(result.map { $0 })
-                }
-            }
-            if let answer { return answer }
-            _ = loop.run(for: .milliseconds(100)) { false }
-        }
     }
 }

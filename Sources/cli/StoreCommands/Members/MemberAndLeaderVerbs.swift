@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterQueries
 package import CommandBase
 internal import Wire
 

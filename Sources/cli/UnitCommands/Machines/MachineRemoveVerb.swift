@@ -21,7 +21,7 @@ package struct MachineRemoveVerb: Verb {
             more: """
                 Deletes the machine's labels, cordon, reboot lock, version, unit assignments and identity, \
                 and removes its store member unless that still answers. Its certificate is revoked on all \
-                machines, and its name is free. For a machine that is running, use 'martlet machine reset'.
+                machines, and its name is free. For a machine that is running, use 'martlet machine retire'.
                 """)
     }
     @Argument(help: "The name of the machine.") package var machine: String
@@ -35,7 +35,7 @@ package struct MachineRemoveVerb: Verb {
         let identity = try? session.readKey(Identity.key(of: machine), "look up '\(machine)'")
         let machine = identity == nil ? try session.resolveMachineOrRecord(machine, view) : machine
         let online = CommandError.failed(
-            "cannot remove '\(machine)': it is online. Drain it and shut it down, or use 'martlet machine reset'"
+            "cannot remove '\(machine)': it is online. Use 'martlet machine retire', or 'martlet machine reset'"
         )
         guard view.machines[machine] == nil else { throw online }
         if !force { try view.refuseToDropVolumes(of: machine, "remove") }

@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import Membership
 import Plans
 import Projects
 import Records
@@ -113,6 +114,7 @@ final class ApplicationOperator {
     /// Ends some drains, stops and pauses. A halted rollout gets one more try after the faults.
     private func resume() {
         for name in trial.view.marks.keys.sorted() where world.isHealed || generator.once(in: 3) {
+            if name == trial.retirements?.current?.machine, !world.isHealed { continue }
             world.note("user: uncordon \(name)")
             world.commit([.delete(SystemKeys.machineMarks + name.utf8)])
         }

@@ -20,6 +20,7 @@ final class ApplicationTrial {
     private(set) lazy var updates = SimulatedUpdates(self)
     private(set) lazy var registry = SimulatedRegistry(self)
     private(set) lazy var runs = SimulatedRuns(self)
+    private(set) var retirements: SimulatedRetirements?
     private(set) lazy var starts = StartChecks(self)
     private(set) lazy var outcomes = OutcomeChecks(self)
     /// When the store, the leader or any machine was last out of touch.
@@ -36,6 +37,7 @@ final class ApplicationTrial {
         if sharing.once(in: 3) { project.peers = [.cache, .clock] }
         view.volumes = []
         hosts = world.nodes.map { ApplicationHost($0, self) }
+        retirements = SimulatedRetirements(self, options)
     }
 
     func makeDatabase() -> SimulatedDatabase {
@@ -87,6 +89,7 @@ final class ApplicationTrial {
             world.commit([.put(rollout.kind.key, rollout.encoded)])
         }
         runs.tick()
+        retirements?.tick()
         starts.tick()
         outcomes.tick()
         world.after(.seconds(1)) { [unowned self] in tick() }

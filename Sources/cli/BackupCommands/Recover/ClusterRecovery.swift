@@ -1,4 +1,3 @@
-package import ArgumentParser
 internal import Base
 internal import ClusterModel
 internal import ClusterQueries
@@ -9,55 +8,28 @@ internal import RPC
 internal import VolumeControl
 internal import Wire
 
-package struct ClusterRecoverVerb: Verb {
-    package static let examples = [
-        Example("Recover from the loss of a majority of the members", "martlet cluster recover"),
-        Example(
-            "Recover from the loss of all members",
-            "martlet cluster recover ./cluster --backup latest"),
-    ]
-    package static var configuration: CommandConfiguration {
-        entry(
-            "recover", "Recover a cluster that has lost its quorum or all of its members.",
-            more: """
-                Makes the surviving member with the longest log the first member of a new cluster. \
-                If none has survived, boot blank machines with member.yaml at the members' \
-                addresses, and pass --backup. The command says what will be lost, and asks. It then \
-                waits until all members that respond have joined, for up to --timeout (10m by \
-                default). With --backup, it goes on as 'martlet volume restore --lost' does, and \
-                brings back the pushed images and the volumes of lost machines.
+/// The work of `martlet cluster recover`; the properties are its arguments.
+package struct ClusterRecovery {
+    private let dir: String?
+    private let backup: String?
+    private let from: String?
+    private let overwrite: Bool
+    private let yes: Bool
 
-                The members do the work themselves. If the command is interrupted, run it again to \
-                see the end. No data directory is deleted, and workers and their units keep \
-                running. A rollout that was under way is paused.
-                """)
+    package init(dir: String?, backup: String?, from: String?, overwrite: Bool, yes: Bool) {
+        (self.dir, self.backup, self.from) = (dir, backup, from)
+        (self.overwrite, self.yes) = (overwrite, yes)
     }
 
-    @Argument(
-        help:
-            "The directory from 'martlet cluster init'. Without --backup, a config file is enough."
-    )
-    package var dir: String?
-    @Option(
-        help: ArgumentHelp(
-            "Restore this backup: a file, the newest in a directory or at an s3:// address, or "
-                + "'latest' for the newest in the cluster's backup target.", valueName: "backup"))
-    package var backup: String?
-    @Option(help: ArgumentHelp("Begin the new cluster on this member.", valueName: "member"))
-    package var from: String?
-    @Flag(help: "Let the backup replace data that members still have.")
-    package var overwrite = false
-    @Flag(help: "Do not ask for confirmation.") package var yes = false
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-
-    package func perform(_ given: CommandContext) throws(CommandError) {
+    /// `prepare` runs once the backup is known to be usable, and before any member is asked.
+    package func perform(_ given: CommandContext, prepare: () throws(CommandError) -> Void = {})
+        throws(CommandError)
+    {
         guard backup != nil || !overwrite else { throw .usage("--overwrite needs --backup") }
         let session = try context(given)
         defer { if session !== given { session.close() } }
         // The store's ID changes while this command runs.
         session.clusterCheck = .note
-        let client = try RecoveryClient(session)
         let source = try backup.map { (what) throws(CommandError) in
             guard let dir else {
                 throw .usage("--backup needs the directory from 'martlet cluster init'")
@@ -65,6 +37,8 @@ package struct ClusterRecoverVerb: Verb {
             return try RecoveryBackup(what, folder: dir, context: session)
         }
         defer { source?.discard() }
+        try prepare()
+        let client = try RecoveryClient(session)
         if source != nil, let dir { try client.passOnNewCA(RotationFiles(in: dir)) }
         var (plan, survey) = try plan(source, client, session)
         if plan.isUnderWay {
@@ -79,7 +53,7 @@ package struct ClusterRecoverVerb: Verb {
             try start(plan, source, client)
         }
         var wait = RecoveryWait(id: plan.record.id, at: plan.machine.address, after: survey)
-        let deadline = session.loop.now + (globalOptions.timeout?.span ?? Limits.recovery)
+        let deadline = session.loop.now + (given.globalOptions.timeout?.span ?? Limits.recovery)
         var shown = ""
         while true {
             survey = try client.survey()
@@ -123,9 +97,9 @@ package struct ClusterRecoverVerb: Verb {
 
     /// With a directory, its config file is the default.
     private func context(_ given: CommandContext) throws(CommandError) -> CommandContext {
-        guard let dir, globalOptions.config == nil else { return given }
+        guard let dir, given.globalOptions.config == nil else { return given }
         var options = given.globalOptions
-        options.config = dir + "/config"
+        (options.config, options.context) = (dir + "/config", nil)
         guard Descriptor.exists(dir + "/config") else {
             throw .usage(
                 "'\(dir)' is not a directory from 'martlet cluster init': it has no config")
@@ -213,8 +187,8 @@ package struct ClusterRecoverVerb: Verb {
                 + members.joined(separator: ", "),
             missing.isEmpty
                 ? nil
-                : "To replace the members at \(missing.joined(separator: ", ")), boot blank machines "
-                    + "with member.yaml.",
+                : "To replace the members at \(missing.joined(separator: ", ")), run 'martlet machine "
+                    + "replace OLD HOST', or boot blank machines with member.yaml.",
             paused.isEmpty ? nil : ReleaseRollout.pauseNotice,
             "Run 'martlet health' in a minute: until their leases end, lost machines count as online.",
         ]

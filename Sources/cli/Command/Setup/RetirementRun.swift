@@ -1,0 +1,156 @@
+internal import ArgumentParser
+internal import BackupCommands
+internal import Base
+internal import ClusterCommands
+internal import ClusterModel
+internal import ClusterQueries
+internal import CommandBase
+internal import EventLoop
+internal import IngressModel
+internal import Membership
+internal import Takeover
+internal import UnitCommands
+internal import Wire
+
+/// Performs the steps of a `Retirement`.
+struct RetirementRun {
+    private(set) var retirement: Retirement
+    private let folder: OperatorFolder?
+    private let session: CommandContext
+    private let view: ClusterView
+
+    static var forceHelp: ArgumentHelp {
+        "Go on even if it has the only copy of a volume, or DNS records lead only to it."
+    }
+
+    /// Nil if an earlier run has finished the work. `session` is a nested one.
+    init?(_ name: String, isForced: Bool, _ folder: OperatorFolder?, _ session: CommandContext)
+        throws(CommandError)
+    {
+        let health = try ClusterWait(session).working()
+        (self.folder, self.session, view) = (folder, session, health.view)
+        let isKnown =
+            health.store.members.contains { $0.name == name } || view.updateRecords[name] != nil
+        let found = Result { () throws(CommandError) in
+            isKnown ? name : try session.resolveMachine(name, health.view)
+        }
+        if case .failure = found, let folder,
+            try KnownMachines(in: folder.path).retired.contains(name)
+        {
+            return nil
+        }
+        retirement = Retirement(
+            of: try found.get(), view, isForced: isForced, mayPromote: folder != nil)
+    }
+
+    private var machine: String { retirement.machine }
+
+    /// What the operator is asked, after the warnings.
+    func question() -> String {
+        for loss in retirement.losses(in: view) {
+            session.note("warning: '\(machine)' is offline, so \(loss)".printable)
+        }
+        return retirement.isDead
+            ? "remove '\(machine)', which is offline, for good"
+            : "move all off '\(machine)', and remove it for good"
+    }
+
+    mutating func run(limit: Instant.Span) throws(CommandError) {
+        try remember { $0.retired = ($0.retired + [retirement.machine]).withoutRepeats }
+        retirement.soleDomains = try soleDomains()
+        var waiting = (reason: "", since: session.loop.now)
+        while true {
+            let step = retirement.next(
+                try ClusterWait(session).working().view, members: try session.members().members)
+            if case .wait(let reason) = step {
+                if reason != waiting.reason {
+                    session.note("waiting for \(reason)".printable)
+                    waiting = (reason, session.loop.now)
+                }
+                guard session.loop.now.since(waiting.since) < limit else {
+                    throw .failed(
+                        "timed out waiting for \(reason). Run the same command again to continue"
+                            .printable)
+                }
+                session.loop.pause()
+                continue
+            }
+            try perform(step)
+            retirement.finished(step)
+            if step == .forget { return }
+        }
+    }
+
+    private func perform(_ step: Retirement.Step) throws(CommandError) {
+        switch step {
+        case .drain: try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
+        case .promoteCopy(let volume):
+            try run(VolumePromoteVerb.self, ["--yes", "--machine", machine, "--", volume])
+        case .restore(let volume):
+            try run(
+                VolumeRestoreVerb.self,
+                ["--yes", "--all", "--machine", machine, "--", volume, "latest"])
+        case .promote(let worker): try Promotions(session: session, folder: folder!).promote(worker)
+        case .removeMember:
+            guard let member = try session.members().members.first(where: { $0.name == machine })
+            else { return }
+            session.note("removing '\(machine)' from the store's members")
+            try session.remove(member, with: folder)
+        case .stop:
+            try RoleOrders(session).retire(machine)
+        case .forget:
+            let view = try session.clusterSnapshot(of: nil, with: [.volumes])
+            guard try session.deleteRecords(of: machine, view, onlyIfOffline: true) else {
+                throw .failed(
+                    "cannot remove '\(machine)': it is online again. Run the same command again")
+            }
+            try remember { [machine] in
+                $0.machines.removeAll { $0.name == machine && !$0.isPending }
+            }
+        case .refuse(let reason): throw .failed("cannot retire '\(machine)': \(reason)".printable)
+        case .wait: break
+        }
+    }
+
+    private func run<Step: Verb>(_ verb: Step.Type, _ arguments: [String]) throws(CommandError) {
+        do throws(CommandError) {
+            guard let parsed = try? verb.parse(arguments) else { throw .failed("invalid name") }
+            try parsed.perform(session)
+            try session.finish()
+        } catch {
+            throw .failed("'\(machine)' is still in the cluster: \(error.message)")
+        }
+    }
+
+    private func remember(_ change: (inout KnownMachines) -> Void) throws(CommandError) {
+        if let folder { try KnownMachines.update(in: folder.path, change) }
+    }
+
+    /// As this workstation resolves them.
+    private func soleDomains() throws(CommandError) -> [String] {
+        let known = try folder.map { (folder) throws(CommandError) in
+            try KnownMachines(in: folder.path)
+        }
+        let own =
+            (known?[name: machine]?.publicAddresses ?? []) + [view.machines[machine]?.address ?? ""]
+        let hosts = view.domainStatuses(in: nil, at: Loop.wallClock).map(\.host).withoutRepeats
+        let found = session.loop.gather(hosts) { session.loop.resolve($0, then: $1) }
+        return zip(hosts, found).filter { !$1.isEmpty && $1.allSatisfy(own.contains) }.map(\.0)
+    }
+
+    /// What is left for the operator.
+    static func advice(on machine: String, _ session: CommandContext) throws(CommandError)
+        -> [String]
+    {
+        let members = try session.members().members.count
+        return [
+            "'\(machine)' has left the cluster. Take its address out of your DNS records.",
+            "Erase its disk before you give it up: it has your applications' data, and may have the cluster's keys.",
+        ]
+            + (members.isMultiple(of: 2)
+                ? [
+                    "\(members) members tolerate no more failures than \(members - 1). Add a machine with 'martlet machine add'."
+                ]
+                : [])
+    }
+}
