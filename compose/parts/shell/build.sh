@@ -13,11 +13,16 @@ readonly debug_flags=(-debug-info-format none --disable-index-store --disable-xc
 # Builds all programs, with the simulator and the load generator.
 build_debug() { build_programs debug "${debug_flags[@]}"; }
 
+shipped_programs() {
+    find "$root/Sources" -mindepth 2 -maxdepth 2 -name 'martlet*' ! -path '*/Sources/testing/*' -printf '%f '
+}
+
 # Builds only the programs that are in the package, and the load generator, which adds a few seconds.
-build_shipped() {
-    local shipped
-    shipped=$(find "$root/Sources" -mindepth 2 -maxdepth 2 -name 'martlet*' ! -path '*/Sources/testing/*' -printf '%f ')
-    MARTLET_TARGETS="$shipped martlet-load" build_debug
+build_shipped() { MARTLET_TARGETS="$(shipped_programs) martlet-load" build_debug; }
+
+# Builds only the programs that are in the package. The stages of a soak share the build of all programs.
+build_shipped_release() {
+    if [[ -n ${MARTLET_RUN:-} ]]; then build_release; else MARTLET_TARGETS=$(shipped_programs) build_release; fi
 }
 
 # Builds once during a run of compose/soak, so that no stage waits for SwiftPM's lock behind a debug build.

@@ -53,6 +53,15 @@ bios_loader() { cached "grub-$(hash_files compose/os/{bios/make-grub,sources.sh}
 # Prints the folder that Tests/Image/debian-12 fills.
 debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
 
+# stock_debian SUITE: prints the folder that Tests/Image/stock-debian fills.
+stock_debian() { cached "$1-$(hash_files Tests/Image/stock-debian)" "$root/Tests/Image/stock-debian" "$1"; }
+
+# Prints the folder that Tests/Image/workstation fills.
+workstation() { cached "workstation-$(hash_files Tests/Image/workstation)" "$root/Tests/Image/workstation"; }
+
+# Prints the folder that compose/parts/fresh/make-root fills.
+fresh_root() { cached "fresh-$(hash_files compose/parts/fresh/make-root)" "$root/compose/parts/fresh/make-root"; }
+
 # unpacked NAME PACKAGE...: prints a folder with the files of these packages.
 unpacked() {
     cached "$1-$(hash_files Tests/Differential/unpack-packages compose/os/sources.sh)" \

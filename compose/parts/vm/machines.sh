@@ -51,10 +51,14 @@ require_own_folder() {
         fail "'$vms' holds other files. Set MARTLET_VM to a new folder."
 }
 
+# A link of our own keeps the disks valid when the image is built again.
+link_image() { ln -L "$image" "$1" 2>/dev/null || cp --sparse=always "$image" "$1"; }
+
 # create_machine NAME NUMBER
 create_machine() {
     local folder=$vms/$1
     mkdir "$folder"
+    if [[ -n $image ]]; then link_image "$folder/.image"; else ln "$vms/.image" "$folder/"; fi
     make_disk "$folder"
     echo "$memory" >"$folder/memory"
     echo "$firmware" >"$folder/firmware"
@@ -88,8 +92,8 @@ up() {
     install -d -m 700 "$vms"
     touch "$vms/.machines"
     trap down EXIT
-    # A link of our own keeps the disks valid when the image is built again.
-    ln -L "$image" "$vms/.image" 2>/dev/null || cp --sparse=always "$image" "$vms/.image"
+    link_image "$vms/.image"
+    image=""
     ssh-keygen -q -t ed25519 -N "" -C compose/vm -f "$vms/.ssh-key"
     start_network
     choose_accelerator >"$vms/.accelerator"
@@ -106,7 +110,7 @@ add() {
     [[ $name =~ ^[a-z][a-z0-9-]{0,30}$ ]] ||
         misuse "invalid name '$name': use a letter, then up to 30 of a-z, 0-9 and '-'."
     parse_options "${@:2}"
-    [[ -z $image ]] || misuse "'add' takes no '--image': it uses the image of 'up'."
+    [[ -z $image ]] || require_disk_image
     {
         flock 9
         [[ ! -e $vms/$name ]] || fail "the name '$name' is taken. Run 'compose/vm list'."

@@ -4,12 +4,12 @@
 readonly firmware_code=/usr/share/OVMF/OVMF_CODE_4M.fd firmware_variables=/usr/share/OVMF/OVMF_VARS_4M.fd
 readonly disk_size=8G trial_boot_limit=15
 
-# make_disk FOLDER: a copy-on-write disk, larger than the image.
+# make_disk FOLDER: a copy-on-write disk, larger than FOLDER/.image.
 make_disk() {
     local format=raw size=()
-    [[ $(head -c 3 "$vms/.image" | tr -d '\0') != QFI ]] || format=qcow2
-    (($(stat -c %s "$vms/.image") >= $(numfmt --from=iec "$disk_size"))) || size=("$disk_size")
-    qemu-img create -q -f qcow2 -F "$format" -b ../.image "$1/disk.qcow2" "${size[@]}"
+    [[ $(head -c 3 "$1/.image" | tr -d '\0') != QFI ]] || format=qcow2
+    (($(stat -c %s "$1/.image") >= $(numfmt --from=iec "$disk_size"))) || size=("$disk_size")
+    qemu-img create -q -f qcow2 -F "$format" -b .image "$1/disk.qcow2" "${size[@]}"
     cp "$firmware_variables" "$1/firmware-variables"
 }
 
@@ -71,6 +71,7 @@ kvm_boots() {
     [[ -w /dev/kvm ]] || return 1
     say "testing KVM with a trial boot (once)"
     mkdir "$trial"
+    ln "$vms/.image" "$trial/"
     make_disk "$trial"
     run_qemu "$trial" kvm -m 512 -smbios type=11,value=io.systemd.stub.kernel-cmdline-extra=systemd.show_status=1
     wait_until "$trial_boot_limit" trial_has_ended "$trial" || true
