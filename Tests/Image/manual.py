@@ -18,7 +18,8 @@ import sys
 from commands import ROOT, run, run_tests, until
 
 RIG = ROOT / "compose" / "rig"
-PAGES = ["install", "getting-started", "cluster", "security"]
+BY_HAND = "cluster-by-hand"
+PAGES = ["install", "getting-started", "cluster", BY_HAND, "security"]
 # In the order of their addresses. The first three get their names from the cloud-config.
 NODES = {"m1": "n1", "m2": "n2", "m3": "n3", "w1": "w1", "m4": "m4", "admin": "admin"}
 MEMBERS = ["m1", "m2", "m3"]
@@ -185,11 +186,11 @@ def test_the_service_is_updated_and_removed(package):
 
 
 def test_three_members_and_a_worker_join(package):
-    step("cluster", "init")
-    step("cluster", "join")
+    step(BY_HAND, "init")
+    step(BY_HAND, "join")
     await_cluster(MEMBERS, MACHINES)
-    step("cluster", "resolvers")
-    step("cluster", "verify")
+    step(BY_HAND, "resolvers")
+    step(BY_HAND, "verify")
     for name in MACHINES:
         assert output(name, "uname -n") == f"{name}\n"
         assert succeeds(name, "systemctl is-enabled martlet.target")
@@ -208,10 +209,10 @@ def test_tls_and_access_control_are_on(package):
 
 
 def test_a_service_is_deployed_and_reached_from_every_machine(package):
-    step("cluster", "web@.service")
-    step("cluster", "deploy")
+    step(BY_HAND, "web@.service")
+    step(BY_HAND, "deploy")
     await_web(MACHINES)
-    assert re.search(r"(hello from (m[123]|w1)\n){2}$", step("cluster", "reach"))
+    assert re.search(r"(hello from (m[123]|w1)\n){2}$", step(BY_HAND, "reach"))
 
 
 def test_a_user_has_only_its_role(package):
@@ -225,25 +226,25 @@ def test_a_user_has_only_its_role(package):
 
 
 def test_machines_are_added_and_removed(package):
-    step("cluster", "add")
+    step(BY_HAND, "add")
     await_cluster([*MEMBERS, "m4"], [*MEMBERS, "m4", "w1"])
-    assert "from the cloud-config" in step("cluster", "tokens")
-    step("cluster", "remove-member")
+    assert "from the cloud-config" in step(BY_HAND, "tokens")
+    step(BY_HAND, "remove-member")
     await_cluster(MEMBERS, MACHINES)
-    step("cluster", "remove-worker")
+    step(BY_HAND, "remove-worker")
     await_cluster(MEMBERS, MEMBERS)
     until("the worker's user is gone", lambda: "worker:w1" not in shell("admin", "martlet store user list").stdout)
     await_web(MEMBERS)
 
 
 def test_a_member_that_lost_its_disk_is_replaced(package):
-    assert pending["cluster"][0].name == "replace"
+    assert pending[BY_HAND][0].name == "replace"
     shell("m3", "systemctl disable martlet.target")
     run(RIG, "crash", NODES["m3"])
     run(RIG, "start", NODES["m3"])
     shell("m3", "rm -rf /etc/martlet /var/lib/martlet/*; systemd-tmpfiles --create martlet.conf")
     until("the others have a leader", lambda: succeeds("admin", "martlet store put app/colour green"))
-    step("cluster", "replace")
+    step(BY_HAND, "replace")
     await_cluster(MEMBERS, MEMBERS)
     until("m3 reads the key", lambda: output("m3", "martlet store get app/colour") == "green\n")
     await_web(MEMBERS)

@@ -87,12 +87,15 @@ class Site:
     # Whether it answers /runs.
     has_runs: bool = False
 
-    def boot(self, settings=(), members=3, workers=1):
+    def prepare(self):
         shutil.copytree(self.source, PROJECT, ignore=shutil.ignore_patterns("base", "__pycache__"))
         subprocess.run([self.source / "prepare", PROJECT], check=True)
         (PROJECT / ".env").write_text(f"DOMAIN={DOMAIN}\n")
-        cluster(members, workers, settings)
         os.environ.update(builder_environment())
+
+    def boot(self, settings=(), members=3, workers=1):
+        self.prepare()
+        cluster(members, workers, settings)
         acme.start()
 
     def deploy(self):

@@ -4,9 +4,6 @@
 It needs micromamba, and installs the server into the cache of compose/.
 """
 
-import fcntl
-import functools
-import os
 import pathlib
 import shutil
 import subprocess
@@ -14,34 +11,21 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
+import conda_forge  # noqa: E402
 from backup_sites import PROCESSES, Site, check_bucket, init, martlet  # noqa: E402
-from harness import ROOT, Skip, collect, run_tests, scratch_folder, select, until  # noqa: E402
+from harness import collect, run_tests, scratch_folder, select, until  # noqa: E402
 from loopback_ports import free_port  # noqa: E402
 
 KEY_ID, SECRET, BUCKET = "MARTLETTEST", "a/secret+of:tests", "backups"
-
-
-@functools.cache
-def minio():
-    prefix = pathlib.Path(os.environ.get("MARTLET_CACHE", ROOT / ".martlet" / "cache"), "minio-server")
-    prefix.parent.mkdir(parents=True, exist_ok=True)
-    # Two stages of the soak may need it at the same time.
-    with open(f"{prefix}.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "bin" / "minio").exists():
-            if not shutil.which("micromamba"):
-                raise Skip("micromamba is missing")
-            subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "--override-channels", "-c",
-                            "conda-forge", "minio-server"], check=True)
-    return prefix / "bin" / "minio"
 
 
 def start_server(folder, scheme):
     """Returns the variables that reach it. Its certificate, if any, is in FOLDER/certs."""
     port = free_port()
     pathlib.Path(folder, "minio", BUCKET).mkdir(parents=True)
+    minio = conda_forge.program("minio", "minio-server")
     PROCESSES.append(subprocess.Popen(
-        [minio(), "server", f"{folder}/minio", "--quiet", "--address", f"127.0.0.1:{port}", "--certs-dir",
+        [minio, "server", f"{folder}/minio", "--quiet", "--address", f"127.0.0.1:{port}", "--certs-dir",
          f"{folder}/certs"], stdout=subprocess.DEVNULL,
         env={"HOME": folder, "MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_BROWSER": "off",
              "MINIO_UPDATE": "off"}))
