@@ -175,7 +175,7 @@ def test_an_imported_service_has_all_its_ports_at_one_address():
     martlet("unit", "destroy", "--yes", "--no-block", "staging:pod@")
 
 
-def test_udp_flows_follow_their_service():
+def test_udp_flows_and_unanswered_connections_follow_their_service():
     """One flow goes to a port that is not declared. The other begins before its port is published."""
     martlet("unit", "start", server("sink", "old", "n2"))
     await_page("n1", "app", "sink", "old")
@@ -183,7 +183,11 @@ def test_udp_flows_follow_their_service():
         await_datagrams("n1")
         with datagrams("n1", query("service", "show", "sink")["address"], 8125):
             await_datagrams("n2", "sink")
-            martlet("unit", "destroy", "--yes", "sink")
+            with rule("n2", "prerouting", 'iifname "martlet0" tcp dport { 80, 8080 } drop'):
+                sh("n1", "podman exec --detach app sh -c 'wget -qO /waited http://sink'")
+                until("it waits for an answer", lambda: "SYN_SENT" in sh("n1", "podman exec app netstat -tn"))
+                martlet("unit", "destroy", "--yes", "sink")
+                until("it is refused", lambda: "SYN_SENT" not in sh("n1", "podman exec app netstat -tn"))
             martlet("unit", "start", server("sink", "new", "n1"))
             await_datagrams("n1", "sink")
         martlet("unit", "start", server("intake", "intake", "n1", "[X-Martlet]\nPublic=1514/udp"))

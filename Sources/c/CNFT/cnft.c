@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <linux/capability.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/netlink.h>
 #include <stddef.h>
@@ -107,7 +108,7 @@ static bool copy(const struct nlattr *attribute, void *value, size_t size) {
     return true;
 }
 
-// Returns the tuple that identifies the entry, or NULL if that is no UDP flow.
+// Returns the tuple that identifies the entry, or NULL if that is no flow.
 static const struct nlattr *read_flow(const struct nlmsghdr *message, struct cnft_flow *flow) {
     size_t head = NLMSG_LENGTH(sizeof(struct nfgenmsg));
     if (message->nlmsg_len < head) return NULL;
@@ -115,8 +116,11 @@ static const struct nlattr *read_flow(const struct nlmsghdr *message, struct cnf
     const struct nlattr *original = part(parts, message->nlmsg_len - head, CTA_TUPLE_ORIG);
     const struct nlattr *reply = part(parts, message->nlmsg_len - head, CTA_TUPLE_REPLY);
     uint8_t protocol;
+    uint32_t status;
     struct cnft_flow raw;
-    if (!copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_NUM), &protocol, 1) || protocol != IPPROTO_UDP ||
+    if (!copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_NUM), &protocol, 1) ||
+        !copy(part(parts, message->nlmsg_len - head, CTA_STATUS), &status, 4) ||
+        !(protocol == IPPROTO_UDP || (protocol == IPPROTO_TCP && !(ntohl(status) & IPS_SEEN_REPLY))) ||
         !copy(within(within(original, CTA_TUPLE_IP), CTA_IP_V4_DST), &raw.destination, 4) ||
         !copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_DST_PORT), &raw.destination_port, 2) ||
         !copy(within(within(reply, CTA_TUPLE_IP), CTA_IP_V4_SRC), &raw.target, 4) ||

@@ -4,7 +4,8 @@ internal import UnitFiles
 /// Where this machine's rules deliver UDP.
 ///
 /// The kernel applies them only to a flow's first datagram, and each further one renews that choice.
-/// So a flow that disagrees with them must be deleted.
+/// So a flow that disagrees with them must be deleted. The same holds for the repeated SYN of a TCP
+/// connection, which would wait two minutes for an instance that has gone.
 package struct DatagramRoutes: Equatable, Sendable {
     package struct End: Hashable, Sendable {
         let address: IPv4Address

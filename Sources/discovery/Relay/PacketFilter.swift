@@ -31,7 +31,7 @@ package final class PacketFilter {
     /// Takes where a flow's sender sends, and where the kernel delivers that.
     package typealias FlowTest = @Sendable (_ destination: FlowEnd, _ target: FlowEnd) -> Bool
 
-    /// Deletes tracked UDP flows, so that the rules decide again about their next datagram.
+    /// Deletes tracked UDP flows and unanswered TCP connections, so that the rules decide again about their next packet.
     package func forget(where isStale: @escaping FlowTest, then: @escaping (_ isDone: Bool) -> Void)
     {
         worker.perform({ _ in FlowSweep(isStale).run() }, then: then)
