@@ -70,8 +70,9 @@ import Wire
         let other = PrivateKey.make().publicKey.pem
         expectRefusal("another machine") { try admit(key: other, existing: record) }
         expectRefusal("another machine") { try admit(existing: Array("{\"version\":2}".utf8)) }
+        let foreign = try admit(key: other).encoded
         expectRefusal("another machine") {
-            try admit(role: .roleMember, key: other, showing: "member:w1", existing: record)
+            try admit(role: .roleMember, showing: "member:w1", existing: foreign)
         }
         for name in ["m1", "M1", "W2"] { expectRefusal("another machine") { try admit(name) } }
         expectRefusal("public key") { try admit(key: [1, 2, 3]) }

@@ -19,6 +19,9 @@ extension Provisioner {
                     .error, "the cloud-config has another CA, or a rotation is under way")
             }
             guard machine.clusterRole == .worker else { return }
+            guard !tree.exists(Paths.behindNAT) else {
+                throw Diagnostic(.error, "it is behind NAT, where the other members cannot call it")
+            }
             // The settings come last, and the marker has no effect without them.
             let marker = Plan.Entry(
                 path: Paths.promotion, content: .file(Array("begun\n".utf8), mode: 0o644))

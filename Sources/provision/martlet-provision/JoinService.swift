@@ -292,9 +292,9 @@ final class JoinService: Service {
         }
         if try trust.trust() == nil { try MachineFiles.write(ca.pem, to: MachineFiles.ca) }
         if machine?.isBehindNAT(certified: CertificateState(certificate).addresses) == true {
-            try MachineFiles.write([], to: MachineFiles.natMarker)
+            try MachineFiles.write([], to: Paths.behindNAT)
         } else {
-            try MachineFiles.remove(MachineFiles.natMarker)
+            try MachineFiles.remove(Paths.behindNAT)
         }
         try install(certificate)
     }

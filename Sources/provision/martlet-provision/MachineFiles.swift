@@ -20,8 +20,6 @@ enum MachineFiles {
     static let workerMarker = "/etc/martlet/worker"
     static let status = "/var/lib/martlet/provision/join"
     static let lastCluster = "/var/lib/martlet/provision/last-cluster"
-    /// Exists on a worker whose last certificate was asked for from behind NAT.
-    static let natMarker = "/var/lib/martlet/provision/behind-nat"
     private static let storeConfigs = "/etc/martlet/store"
     private static let knownMember = "/var/lib/martlet/provision/known-member"
 
@@ -62,7 +60,7 @@ enum MachineFiles {
         if settings.role == .member {
             state.isPromoting = try read(Paths.promotion)?.isEmpty == false
         }
-        if settings.role == .worker, FileStamp(of: natMarker) != nil,
+        if settings.role == .worker, FileStamp(of: Paths.behindNAT) != nil,
             let subnet = try text(ContainerNetwork.subnetFile).flatMap({ AddressRange($0) })
         {
             state.useTunnel(at: subnet.gateway.description)

@@ -65,6 +65,8 @@ package enum Paths {
     package static let clusterSettings = "/etc/martlet/cluster.conf"
     /// Exists on a member that has joined as a worker. It is empty once the promotion has finished.
     package static let promotion = records + "/promotion"
+    /// Exists on a worker whose last certificate was asked for from behind NAT.
+    package static let behindNAT = records + "/behind-nat"
     package static let caCertificate = "/etc/martlet/pki/ca.crt"
     package static let caKey = "/etc/martlet/pki/ca.key"
     package static let trust = "/etc/martlet/pki/trust.json"
