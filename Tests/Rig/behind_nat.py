@@ -29,6 +29,11 @@ PROJECT = FOLDER / "my project's"
 NAMES = ["n1", "n2", "n3", "n4"]
 
 
+def forward(name):
+    """Does what udev does for a new link. The rig has no udev."""
+    sh(name, "/usr/lib/systemd/systemd-sysctl --prefix=/net/ipv4/conf/martlet0")
+
+
 def setup():
     ssh_hosts.boot(4, f"martlet: {{{REGISTRIES}}}\n")
     serve_registry()
@@ -37,11 +42,14 @@ def setup():
     hidden = [ssh_hosts.move(name, f"192.168.{name[1]}") for name in ("n3", "n4")]
     said = ssh_hosts.create(*(f"core@{address}" for address in (hidden[0], "10.99.0.1", "10.99.0.2"))).stderr
     assert said.count("behind NAT") == 1, said
+    forward("n1")
     assert "behind NAT" in operator("machine", "add", f"core@{hidden[1]}", "--yes").stderr
 
 
 def fetch(source, target):
-    return martlet("unit", "exec", f"web-{source}", "--", "wget", "-T", "2", "-qO-", f"http://web-{target}:8080/", code=None).stdout
+    return martlet(
+        "unit", "exec", f"web-{source}", "--", "timeout", "3", "wget", "-qO-", f"http://web-{target}:8080/", code=None
+    ).stdout
 
 
 def await_all_pairs():
@@ -55,7 +63,8 @@ def test_they_take_part_in_the_network_and_in_logs_and_exec():
     assert [row["name"] for row in query("store", "member", "list")["members"]] == ["n1"]
     for name in NAMES:
         script = f"echo {name} | tee /app/index.html; exec httpd -f -p 8080 -h /app"
-        unit = f'[Container]\nImage={PROBE}\nExec=sh -c "{script}"\nStopTimeout=0\n[X-Service]\nPort=8080\n[X-Martlet]\nMachineID={name}\n'
+        unit = f'[Container]\nImage={PROBE}\nExec=sh -c "{script}"\nStopTimeout=0\n'
+        unit += f"[X-Service]\nPort=8080\n[X-Martlet]\nMachineID={name}\n"
         (FOLDER / f"web-{name}.container").write_text(unit)
     martlet("unit", "start", *FOLDER.glob("web-*.container"))
     await_all_pairs()
@@ -78,15 +87,25 @@ def test_a_cloud_config_makes_them_trust_the_owners_release_key():
     public = subprocess.check_output(["openssl", "pkey", "-in", key, "-pubout"], text=True)
     install = ["update", "install", small_bundle("5", key=key), "--machine", "n3"]
     assert "not a trusted release key" in martlet(*install, code=1).stderr
-    config = ssh_hosts.own_config() + f"martlet: {{{REGISTRIES}, release-keys: {json.dumps(public)}, update: {{strategy: 'off'}}}}\n"
-    martlet("provision", "apply", save("keys.yaml", config), "--machines", "n3", "--soak", "0s", "--yes")
+    settings = f"{REGISTRIES}, release-keys: {json.dumps(public)}, update: {{strategy: 'off'}}"
+    config = ssh_hosts.own_config() + f"martlet: {{{settings}}}\n"
+    martlet("provision", "apply", save("keys.yaml", config), "--machines", "n3", "--soak", "1s")
     martlet(*install)
     martlet("update", "install", small_bundle("6"), "--machine", "n3")
 
 
 def remote(shell, *words, code=0, **variables):
     settings = ["MARTLET_SSH=core@10.99.0.1", *(f"{name}={value}" for name, value in variables.items())]
-    done = rig("outside", "env", f"--chdir={PROJECT}", *settings, *shell, ROOT / "compose/parts/kit/martlet-remote", *words, check=False)
+    done = rig(
+        "outside",
+        "env",
+        f"--chdir={PROJECT}",
+        *settings,
+        *shell,
+        ROOT / "compose/parts/kit/martlet-remote",
+        *words,
+        check=False,
+    )
     assert done.returncode == code, done
     return done
 
@@ -108,7 +127,9 @@ def test_the_script_runs_the_cli_on_a_member():
     assert "nothing to change" in remote(busybox, "compose", "up", WORD=word, PASSED="1").stdout
     for index, shell in enumerate((["dash"], busybox)):
         script = 'echo "$WORD$PASSED$OTHER"; cat /page; exit 7'
-        assert remote(shell, "compose", "exec", "note", "sh", "-c", script, code=7).stdout == f"{word}1\nfrom the laptop\n"
+        assert (
+            remote(shell, "compose", "exec", "note", "sh", "-c", script, code=7).stdout == f"{word}1\nfrom the laptop\n"
+        )
         remote(shell, "compose", "cp", "note:/page", f"copy-{index}")
         assert (PROJECT / f"copy-{index}").read_text() == "from the laptop\n"
         remote(shell, "secret", "put", f"page-{index}", "page")

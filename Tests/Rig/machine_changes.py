@@ -55,7 +55,9 @@ def expect(members, workers=()):
     """The cluster, the config files and the cloud-configs all agree, and nothing is left of other machines."""
     voters = {row["name"] for row in query("store", "member", "list")["members"] if not row["learner"]}
     assert voters == set(members), voters
-    assert {row["machine"]: row["there"] for row in query("machine", "list")} == dict.fromkeys([*members, *workers], True)
+    assert {row["machine"]: row["there"] for row in query("machine", "list")} == dict.fromkeys(
+        [*members, *workers], True
+    )
     addresses = {ADDRESSES[name] for name in members}
     for config in CONFIGS:
         assert set(re.findall(r"([\d.]+):2390", config.read_text())) == addresses, config.read_text()
@@ -96,7 +98,9 @@ def test_one_machine_is_a_complete_cluster():
     client = [SOURCE / "client.py", "--domain", DOMAIN, "--ca", acme.ROOT, LEDGER.path, *ADDRESSES.values()]
     rig("spawn", sys.executable, *map(str, client))
     if SITE.has_runs:
-        LEDGER.runs.read = lambda: json.loads(compose_site.get("/runs", ADDRESSES[query("machine", "list")[0]["machine"]]))
+        LEDGER.runs.read = lambda: json.loads(
+            compose_site.get("/runs", ADDRESSES[query("machine", "list")[0]["machine"]])
+        )
     verify("one machine", None)
 
 
@@ -115,6 +119,7 @@ def test_a_context_and_a_variable_choose_the_cluster():
 def test_it_grows_to_three_members():
     began = time.monotonic()
     assert "no other machine is online" in operator("machine", "retire", "n1", "--yes", code=1).stderr
+    assert "itself" in operator("machine", "replace", "n1", host("n1"), "--yes", code=2).stderr
     assert "as a worker" in operator("machine", "add", host("n2"), "--yes").stdout
     expect(["n1"], ["n2"])
     martlet("unit", "start", save("idle.service", "[Service]\nExecStart=sleep infinity\n[X-Martlet]\nMachineID=n2\n"))
@@ -133,7 +138,8 @@ def test_a_promoted_worker_stays_a_member():
     reboot("n2")
     until("it is back", lambda: operator("status", code=None).returncode == 0)
     sh("n2", "martlet provision apply /var/lib/martlet/provision/user-data")
-    assert "joined as member" in until("it has joined", lambda: sh("n2", "martlet provision status | grep joined || :"))
+    until("it has joined", lambda: sh("n2", "martlet provision status | grep joined || :"))
+    assert sh("n2", "grep ^role /etc/martlet/provision.conf") == "role = member"
     until("all work", lambda: query("health")["health"] != "error")
 
 
@@ -194,7 +200,10 @@ def test_a_lost_majority_is_recovered_on_new_machines():
         rig("crash", name)
     operator("cluster", "recover", *hosts, "--yes")
     for name in lost:
-        until(f"{name} is retired", lambda name=name: operator("machine", "retire", name, "--yes", code=None).returncode == 0)
+        until(
+            f"{name} is retired",
+            lambda name=name: operator("machine", "retire", name, "--yes", code=None).returncode == 0,
+        )
     expect([survivor, "n2", "n8"])
     verify("losing two members", began)
 

@@ -35,7 +35,13 @@ def boot(count, more=""):
     """`more` has further keys for their cloud-config."""
     prepare_ssh()
     image_nodes.up(count, own_config() + more)
-    rig("outside", "sysctl", "-qw", "net.ipv4.ip_forward=1", *(f"net.ipv4.conf.{link}.send_redirects=0" for link in ("all", "br0")))
+    rig(
+        "outside",
+        "sysctl",
+        "-qw",
+        "net.ipv4.ip_forward=1",
+        *(f"net.ipv4.conf.{link}.send_redirects=0" for link in ("all", "br0")),
+    )
 
 
 def move(name, network):

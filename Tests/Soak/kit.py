@@ -64,9 +64,11 @@ def test_another_system_builds_it_in_a_container():
     info = json.loads(subprocess.check_output(["swiftc", "-print-target-info"]))
     toolchain = info["paths"]["runtimeResourcePath"].removesuffix("/lib/swift")
     settings = {
-        "CONTAINERS_CONF": f'[containers]\nvolumes = ["{toolchain}:{toolchain}:ro"]\ncgroups = "disabled"\ndefault_ulimits = []\n'
+        "CONTAINERS_CONF": f'[containers]\nvolumes = ["{toolchain}:{toolchain}:ro"]\n'
+        'cgroups = "disabled"\ndefault_ulimits = []\n'
         '[engine]\nevents_logger = "none"\ncgroup_manager = "cgroupfs"\n',
-        "CONTAINERS_STORAGE_CONF": f'[storage]\ndriver = "vfs"\ngraphroot = "{FOLDER}/graph"\nrunroot = "{FOLDER}/run"\n',
+        "CONTAINERS_STORAGE_CONF": f'[storage]\ndriver = "vfs"\n'
+        f'graphroot = "{FOLDER}/graph"\nrunroot = "{FOLDER}/run"\n',
     }
     variables = {"MARTLET_KIT_IMAGE": "localhost/fresh", "MARTLET_STATE": str(FOLDER / "state")}
     variables["MARTLET_CACHE"] = os.environ.get("MARTLET_CACHE") or str(ROOT / ".martlet/cache")
@@ -75,8 +77,10 @@ def test_another_system_builds_it_in_a_container():
         variables[name] = str(FOLDER / name)
     script = f"""
         cp -a {FRESH} {FOLDER}/fresh
-        apt-config dump Acquire | grep -iE '^Acquire::(Check-|https?::Proxy)' >{FOLDER}/fresh/etc/apt/apt.conf.d/50-host || :
-        tar -C {FOLDER}/fresh -c . | podman import --quiet --change 'ENV PATH=/usr/sbin:/usr/bin:{toolchain}/bin' - localhost/fresh >&2
+        apt-config dump Acquire | grep -iE '^Acquire::(Check-|https?::Proxy)' \\
+            >{FOLDER}/fresh/etc/apt/apt.conf.d/50-host || :
+        tar -C {FOLDER}/fresh -c . |
+            podman import --quiet --change 'ENV PATH=/usr/sbin:/usr/bin:{toolchain}/bin' - localhost/fresh >&2
         compose/kit --fast --version 7
     """
     built = subprocess.check_output(["sh", "-ec", script], cwd=ROOT, env=os.environ | variables, text=True).strip()

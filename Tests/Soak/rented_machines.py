@@ -83,7 +83,9 @@ def rent(kit, *machines):
         for number in range(1, len(machines) + 1):
             # Each host is known by another kind of key.
             host_key = f"/etc/ssh/ssh_host_{('ecdsa', 'ed25519')[number % 2]}_key.pub"
-            print(f"10.99.0.{number}", sh(f"n{number}", f"echo {key} >>.ssh/authorized_keys; cat {host_key}"), file=known)
+            print(
+                f"10.99.0.{number}", sh(f"n{number}", f"echo {key} >>.ssh/authorized_keys; cat {host_key}"), file=known
+            )
 
 
 def cpu_seconds():

@@ -57,7 +57,9 @@ def setup(kit):
 def interrupt(at, when=lambda: True):
     """Kills the command and its ssh when a machine has reached this step."""
     words = command("martlet", *CREATE)
-    with subprocess.Popen(words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True) as cli:
+    with subprocess.Popen(
+        words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True
+    ) as cli:
         for line in cli.stderr:
             print(line, end="", flush=True)
             if f": {at}" in line:
@@ -69,7 +71,9 @@ def interrupt(at, when=lambda: True):
 def test_a_failed_check_changes_nothing_anywhere():
     sh("n3", "ip link add tunnel type dummy; ip address add 10.97.0.3/32 dev tunnel")
     vm("outside", "ip", "route", "add", "10.97.0.3", "via", "10.99.0.3")
-    (HOME / ".ssh" / "config").write_text((HOME / ".ssh" / "config").read_text() + "Host 10.97.0.3\n HostKeyAlias 10.99.0.3\n")
+    (HOME / ".ssh" / "config").write_text(
+        (HOME / ".ssh" / "config").read_text() + "Host 10.97.0.3\n HostKeyAlias 10.99.0.3\n"
+    )
     said = martlet("cluster", "create", *HOSTS[:2], "root@10.97.0.3", "root@10.99.0.9", "--yes", code=1).stderr
     assert "on a tunnel" in said and "No route to host" in said and "nothing was changed" in said, said
     assert not any(sh(name, "ls -d /var/lib/martlet* || :") for name in ("n1", "n2", "n3"))
@@ -101,8 +105,15 @@ def test_the_machines_keep_their_names_keys_and_network():
     assert [ssh(host, "hostname") for host in logins] == ["alder.example.test", "debian", "debian-2"]
     assert [ssh(host, "ls -d /sys/firmware/efi") != "" for host in logins] == [False, True, True]
     network = ssh(logins[0], "ip -brief address; ip route; cat /etc/resolv.conf")
-    kept = ["10.99.0.1/32", "default via 10.98.0.254", "192.0.2.0/24 via 10.98.0.254", "nameserver 10.98.0.254", "example.test"]
+    kept = [
+        "10.99.0.1/32",
+        "default via 10.98.0.254",
+        "192.0.2.0/24 via 10.98.0.254",
+        "nameserver 10.98.0.254",
+        "example.test",
+    ]
     assert all(words in network for words in kept), network
+    assert ssh(logins[0], "cat /proc/sys/net/ipv4/conf/martlet0/forwarding") == "1"
 
 
 def outside(verb, *words, check=True):
@@ -128,7 +139,9 @@ def test_it_serves_the_sample_application():
     done = martlet("compose", "up", "--timeout", "30m")
     print(f"{done.stderr}{done.stdout}'compose up' took {time.monotonic() - began:.0f} s", flush=True)
     for number in (1, 2, 3):
-        until("it is served", lambda at=f"10.99.0.{number}": SHOP.greeting in acme.curl(f"https://{DOMAIN}/", at).stdout)
+        until(
+            "it is served", lambda at=f"10.99.0.{number}": SHOP.greeting in acme.curl(f"https://{DOMAIN}/", at).stdout
+        )
 
 
 def main():

@@ -17,6 +17,8 @@ private struct Datacenter {
         var crashes: [JumpMethod] = []
         var hangs = false
         var failedWrites = 0
+        /// The members refuse it for so many more questions.
+        var refusals = 0
 
         mutating func reboot(into next: System) { (system, boot, silence) = (next, boot + 1, 2) }
 
@@ -27,7 +29,9 @@ private struct Datacenter {
             ]
             if system != .old { facts["system"] = "martlet" }
             if system == .installed {
-                (facts["authority"], facts["join"]) = ("ca", "state = joined")
+                (facts["authority"], facts["join"]) = (
+                    "ca", refusals > 0 ? "state = refused" : "state = joined"
+                )
             } else if system != .old {
                 (facts["in-memory"], facts["takeover"]) = ("", "42949672960-aa11")
                 facts["installation"] =
@@ -73,6 +77,7 @@ private struct Datacenter {
             machine.silence -= 1
             guard machine.silence < 0, machine.system != .hung else { return .silent("timed out") }
             defer { if machine.system == .writing { finishWriting(&machine) } }
+            if machine.system == .installed { machine.refusals -= 1 }
             return .observed(machine.report)
         case .upload: machine.hasPayload = true
         case .jump(let method):
@@ -118,6 +123,12 @@ private struct Datacenter {
         let installation = center.run()
         #expect(installation?.hosts.map(\.stage) == [.joined, .joined, .joined])
         #expect(center.machines.map(\.attempt) == [.kexec, .grub, .grub])
+    }
+
+    @Test(arguments: [(3, false), (1_000, true)])
+    mutating func onlyALastingRefusalIsAFailure(refusals: Int, fails: Bool) {
+        center.machines[0].refusals = refusals
+        #expect((center.run()?.hosts[0].failure?.hasPrefix("it cannot join") == true) == fails)
     }
 
     @Test mutating func noDiskIsErasedIfOneMachineCannotStart() {

@@ -37,6 +37,26 @@ import Testing
         return surveyed
     }
 
+    @Test func aMachineThatIsNamedTwiceIsRefused() throws {
+        let hosts = ["a", "b", "c"].map { ($0, report(["boot": $0 == "b" ? "2" : "1"])) }
+        try HostCheck.refuseRepeats(Array(hosts.prefix(2)))
+        #expect(throws: Refusal("'a' and 'c' are the same machine")) {
+            try HostCheck.refuseRepeats(hosts)
+        }
+    }
+
+    @Test func aMachineSucceedsItsNamesakeOnlyUntilItHasJoined() {
+        var (known, machine) = (KnownMachines(), PlannedMachine(host: "h"))
+        machine.hostName = "m1"
+        known.record(machine)
+        #expect(!known.isSuccessor("h", of: "m1"))
+        known.retired = ["m1"]
+        #expect(known.isSuccessor("h", of: "m1") && !known.isSuccessor("other", of: "m1"))
+        machine.isPending = false
+        known.record(machine)
+        #expect(known.retired.isEmpty)
+    }
+
     private let three = (1...3).map {
         Host(own: ["203.0.113.\($0)", "10.0.0.\($0)"], dialled: "203.0.113.\($0)")
     }

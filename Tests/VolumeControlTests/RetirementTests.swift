@@ -2,6 +2,8 @@ import ClusterModel
 import Membership
 import Records
 import Testing
+import VolumeControl
+import Volumes
 import Wire
 
 /// m1 has the database.
@@ -20,6 +22,15 @@ import Wire
     private func without(_ machine: String, _ bench: Bench) -> ClusterView {
         var view = bench.view
         view.machines[machine] = nil
+        return view
+    }
+
+    private var healthy: ClusterView {
+        var view = Bench().view
+        let status = StatusResponse(
+            header: ResponseHeader(clusterID: 7, memberID: 1), name: "m1", role: .leader,
+            leaderID: 1)
+        view.store = StoreReport([.init(id: 1, name: "m1", response: .status(status, at: ""))])
         return view
     }
 
@@ -49,14 +60,29 @@ import Wire
     @Test(arguments: [
         ("Standby=5s", Retirement.Step.promoteCopy(volume: "db")), ("", .restore(volume: "db")),
     ])
-    func theDataOfADeadMachineComesFromItsNewestCopy(options: String, step: Retirement.Step) {
+    func theDataOfADeadMachineComesFromItsNewestCopy(options: String, step: Retirement.Step) throws
+    {
         let bench = Bench(options)
         bench.run()
-        let view = without("m1", bench)
-        let retirement = Retirement(of: "m1", view, isForced: false, mayPromote: true)
+        var view = without("m1", bench)
+        let backup = VolumeBackup(
+            data: try #require(MachineVolumes(on: "m1", view).groups.first).data, time: 1)
+        view.volumeTransfers.apply(backup.key, backup.encoded)
+        let retirement = Retirement(of: "m1", view, isForced: true, mayPromote: true)
         #expect(retirement.next(view, members: members("m1", "m2", "m3")) == step)
         #expect(retirement.losses(in: view).count == 1)
         #expect("\(retirement.next(bench.view, members: []))".contains("online again"))
+    }
+
+    @Test func aDeadMachineWithTheOnlyCopyLeavesOnlyByForce() {
+        let view = without("m1", Bench())
+        let (plain, forced) = (
+            Retirement(of: "m1", view, isForced: false, mayPromote: true),
+            Retirement(of: "m1", view, isForced: true, mayPromote: true)
+        )
+        #expect(plain.losses(in: view).first?.contains("no standby copy and no backup") == true)
+        #expect("\(plain.next(view, members: []))".contains("martlet volume abandon db"))
+        #expect(forced.next(view, members: []) == .forget)
     }
 
     /// Neither the run that was under way nor the next one goes back to the older copy.
@@ -64,6 +90,8 @@ import Wire
         let bench = Bench("Standby=5s")
         bench.run()
         let first = Retirement(of: "m1", bench.view, isForced: true, mayPromote: true)
+        #expect(
+            "\(first.next(without("m1", bench), members: []))".contains("Run this command again"))
         drain(bench)
         let view = without("m1", bench)
         for retirement in [first, Retirement(of: "m1", view, isForced: true, mayPromote: true)] {
@@ -87,6 +115,25 @@ import Wire
         #expect(changes.members == 1 && changes.promotions == [])
     }
 
+    @Test func aMachineBehindNATIsAwaitedUntilItHasItsTunnelsAddress() {
+        let view = healthy
+        let obstacle = {
+            Settling(machines: ["m2"], members: [], behindNAT: $0, earlier: []).obstacle(
+                in: view, problems: [])
+        }
+        #expect(obstacle([]) == nil && obstacle(["m2"])?.contains("do not reach 'm2'") == true)
+    }
+
+    @Test func aNewMemberIsAwaitedUntilItsFirewallIsOpen() {
+        var view = healthy
+        let settling = Settling(machines: [], members: ["m1"], behindNAT: [], earlier: [])
+        view.networkStatuses["m1"] = NetworkStatus(hasFirewall: true)
+        #expect(
+            settling.obstacle(in: view, problems: []) == "'m1' does not serve the store's clients")
+        view.networkStatuses["m1"]?.openPorts = [OpenPort(ports: "2390/tcp")]
+        #expect(settling.obstacle(in: view, problems: []) == nil)
+    }
+
     @Test func theConfigFileFollowsTheMembers() {
         let all = (1...3).map {
             EndpointList.Member(
@@ -97,6 +144,10 @@ import Wire
             ["name", "unknown"], members: all, leaving: 1,
             answers: ["name": 1, "out2": 2, "in2": 2])
         #expect(list.entries == ["unknown", "out2"] && list.isUsable)
+        let recovered = EndpointList(
+            ["lost", "reused", "own"], members: all, leaving: nil, former: ["lost", "reused"],
+            answers: ["reused": 1])
+        #expect(recovered.entries == ["reused", "own"])
         #expect(!EndpointList(["name"], members: all, leaving: 1, answers: ["name": 1]).isUsable)
     }
 }

@@ -99,7 +99,14 @@ package struct MemberFollowing {
         for (text, address) in asked {
             answers[text] = greetings.first { $0.host == address }?.hello.memberID
         }
-        let list = EndpointList(listed, members: members, leaving: leaving?.id, answers: answers)
+        let former = (known?.machines ?? []).filter { machine in
+            !all.contains { $0.name == machine.name }
+        }
+        .flatMap { [$0.outside, $0.address] }.compactMap { $0 }.map {
+            Join.endpoint($0, Join.storeClientPort)
+        }
+        let list = EndpointList(
+            listed, members: members, leaving: leaving?.id, former: former, answers: answers)
         return (
             list, list.entries == listed,
             listed.contains { ![nil, leaving?.id].contains(answers[$0]) }

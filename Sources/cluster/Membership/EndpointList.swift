@@ -19,14 +19,18 @@ package struct EndpointList: Equatable, Sendable {
     package let isUsable: Bool
 
     /// `answers` has the member that responds at each endpoint. An entry that the operator has written
-    /// stays unless it is known to be the `leaving` member's.
-    package init(_ listed: [String], members: [Member], leaving: UInt64?, answers: [String: UInt64])
-    {
+    /// stays unless it is known to be the `leaving` member's, or is silent and among the `former` members'.
+    package init(
+        _ listed: [String], members: [Member], leaving: UInt64?, former: [String] = [],
+        answers: [String: UInt64]
+    ) {
         let owner = { (entry: String) in
             answers[entry] ?? members.first { $0.endpoints.contains(entry) }?.id
         }
         let staying = members.filter { $0.id != leaving }
-        var entries = listed.filter { leaving == nil || owner($0) != leaving }
+        var entries = listed.filter { entry in
+            owner(entry).map { $0 != leaving } ?? !former.contains(entry)
+        }
         for member in staying where !entries.contains(where: { owner($0) == member.id }) {
             entries += member.endpoints.filter { answers[$0] == member.id }.prefix(1)
         }

@@ -46,9 +46,11 @@ package struct Retirement: Sendable {
 
     /// What the operator agrees to lose.
     package func losses(in view: ClusterView) -> [String] {
-        (isDead ? lostVolumes(view) : []).map { name, hasCopy in
-            "'\(name)' continues from its \(hasCopy ? "standby copy" : "newest backup"), without "
-                + "what was written since"
+        (isDead && !view.isEmptying(machine) ? lostVolumes(view) : []).map { name, source in
+            source == .nothing
+                ? "'\(name)', which has no standby copy and no backup, is only on its disk"
+                : "'\(name)' continues from its \(source == .copy ? "standby copy" : "newest backup"), "
+                    + "without what was written since"
         }
     }
 
@@ -93,29 +95,49 @@ package struct Retirement: Sendable {
     }
 
     private func salvaging(_ view: ClusterView) -> Step? {
-        guard let (name, hasCopy) = lostVolumes(view).first else { return nil }
+        guard let (name, source) = lostVolumes(view).first else { return nil }
+        let remedy = "'martlet volume \(source.rawValue) \(name)'"
+        guard isDead || view.isEmptying(machine) else {
+            return .refuse(
+                "it has gone offline with '\(name)'. Run this command again, when it is back or to go on without it"
+            )
+        }
         // A machine that fails while it is being emptied is likely to return, with all its data.
         guard isDead, !view.isEmptying(machine) || !taken.isEmpty else {
             return .refuse(
                 "it has gone offline before '\(name)' had moved. The move continues when it returns. If "
-                    + "it is lost, run 'martlet volume \(hasCopy ? "promote" : "restore") \(name)'")
+                    + "it is lost, run \(remedy)")
         }
-        let step: Step = hasCopy ? .promoteCopy(volume: name) : .restore(volume: name)
-        guard hasCopy || !isForced else { return nil }
+        guard source != .nothing else {
+            return isForced
+                ? nil
+                : .refuse(
+                    "it has the only copy of '\(name)'. Bring it back, or give the data up with \(remedy)"
+                )
+        }
+        let step: Step = source == .copy ? .promoteCopy(volume: name) : .restore(volume: name)
         return taken.contains(step) ? .wait("'\(name)' to start on another machine") : step
     }
 
-    /// One volume of each group that the machine has the current copy of. Those with a standby copy come first.
-    private func lostVolumes(_ view: ClusterView) -> [(name: String, hasCopy: Bool)] {
+    /// What else has a volume's data, and the verb that goes on without the machine.
+    private enum Source: String, CaseIterable {
+        case copy = "promote"
+        case backup = "restore"
+        case nothing = "abandon"
+    }
+
+    /// One volume of each group that the machine has the current copy of, in the order of their sources.
+    private func lostVolumes(_ view: ClusterView) -> [(name: String, source: Source)] {
+        let transfers = view.volumeTransfers
         let all = MachineVolumes(on: machine, view).groups.compactMap { group in
-            VolumeBinding(group.records[0]).map {
-                (
-                    name: $0.volume.fullName(in: group.data.namespace),
-                    hasCopy: view.volumeTransfers.standby(of: group.data) != nil
-                )
+            let hasBackup = transfers.backup(of: group.data)?.time ?? 0 > 0
+            let source: Source =
+                transfers.standby(of: group.data) != nil ? .copy : hasBackup ? .backup : .nothing
+            return VolumeBinding(group.records[0]).map {
+                (name: $0.volume.fullName(in: group.data.namespace), source: source)
             }
         }
-        return all.filter(\.hasCopy) + all.filter { !$0.hasCopy }
+        return Source.allCases.flatMap { source in all.filter { $0.source == source } }
     }
 
     // MARK: The store

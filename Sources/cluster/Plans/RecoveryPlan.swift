@@ -123,8 +123,8 @@ extension RecoverySurvey {
         }
         guard !isSilent else {
             throw Refusal(
-                message: "no member responds. If all are lost, boot blank machines at their "
-                    + "addresses with member.yaml, and add --backup")
+                message: "no member responds. If all are lost, add --backup, and name new machines "
+                    + "or boot blank ones at their addresses with member.yaml")
         }
         guard request.member == nil, !request.overwrites,
             let silent = machines.first(where: \.isUnsettled)

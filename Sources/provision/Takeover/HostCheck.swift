@@ -132,3 +132,15 @@ extension HostReport {
             + all.filter { $0.rawValue == facts["attempt"] }
     }
 }
+
+extension HostCheck {
+    package static func refuseRepeats(_ hosts: [(name: String, report: HostReport)]) throws(Refusal)
+    {
+        for (index, host) in hosts.enumerated() {
+            guard
+                let twin = hosts[..<index].first(where: { $0.report.bootID == host.report.bootID })
+            else { continue }
+            throw Refusal("'\(twin.name)' and '\(host.name)' are the same machine")
+        }
+    }
+}

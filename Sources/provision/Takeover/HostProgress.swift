@@ -42,6 +42,8 @@ package struct HostProgress: Equatable, Sendable {
     private let limit: Instant.Span
 
     private static let uploadAttempts = 3
+    /// A machine's name is taken until the lease from before its reset has ended.
+    private static let refusal = Instant.Span.seconds(45)
 
     package init(_ report: HostReport, kit: Kit?, limit: Instant.Span, at now: Instant) {
         (self.report, self.kit, self.limit, since) = (report, kit, limit, now)
@@ -92,8 +94,10 @@ package struct HostProgress: Equatable, Sendable {
             detail = reason
             return wait(in: .joining, at: now)
         case .refused(let reason):
-            stage = .joining
-            return fail("it cannot join: \(reason)")
+            detail = reason
+            enter(.joining, at: now)
+            return now.since(since) < min(limit, HostProgress.refusal)
+                ? .observe(after: Limits.poll) : fail("it cannot join: \(reason)")
         case .joined: return hold(in: .joined, at: now)
         }
     }

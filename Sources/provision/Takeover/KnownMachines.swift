@@ -11,6 +11,8 @@ package struct PlannedMachine: Equatable, Sendable {
     package var role = MachineRole.worker
     /// Where the other machines reach it; nil if they cannot, as behind NAT.
     package var address: String?
+    /// The other machines were found not to reach it.
+    package var isBehindNAT = false
     /// A provider translates `address` to the machine's own.
     package var isTranslated = false
     /// Where the workstation reaches it.
@@ -32,7 +34,7 @@ package struct PlannedMachine: Equatable, Sendable {
 /// `machines.json` in the operator's folder. It holds no secret.
 package struct KnownMachines: Equatable, Sendable {
     package var machines: [PlannedMachine] = []
-    /// The names of the machines that a command has begun to take out of the cluster.
+    /// The names of the machines that have left the cluster, until another of that name has joined.
     package var retired: [String] = []
 
     package static let fileName = "machines.json"
@@ -47,6 +49,12 @@ package struct KnownMachines: Equatable, Sendable {
     package mutating func record(_ machine: PlannedMachine) {
         machines.removeAll { $0.host == machine.host || $0.name == machine.name }
         machines.append(machine)
+        if !machine.isPending { retired.removeAll { $0 == machine.name } }
+    }
+
+    /// Whether an unfinished command has given a retired machine's name to the one at this host.
+    package func isSuccessor(_ host: String, of name: String) -> Bool {
+        self[host: host].map { $0.name == name && $0.isPending } == true && retired.contains(name)
     }
 
     package init?(decoding bytes: [UInt8]) {
@@ -61,6 +69,7 @@ package struct KnownMachines: Equatable, Sendable {
             var machine = PlannedMachine(host: host)
             (machine.hostName, machine.role) = (name, role)
             (machine.address, machine.outside) = (item["address"]?.text, item["outside"]?.text)
+            machine.isBehindNAT = item["behind_nat"]?.isTrue == true
             machine.isTranslated = item["translated"]?.isTrue == true
             machine.publicAddresses = item["public_addresses"]?.items?.compactMap(\.text) ?? []
             machine.isPending = item["pending"]?.isTrue == true
@@ -73,7 +82,7 @@ package struct KnownMachines: Equatable, Sendable {
             JSON([
                 "host": .string($0.host), "host_name": .string($0.hostName),
                 "role": .string($0.role.rawValue), "address": $0.address.map(JSON.string) ?? .null,
-                "translated": .bool($0.isTranslated),
+                "translated": .bool($0.isTranslated), "behind_nat": .bool($0.isBehindNAT),
                 "outside": $0.outside.map(JSON.string) ?? .null,
                 "public_addresses": .strings($0.publicAddresses), "pending": .bool($0.isPending),
             ])

@@ -34,7 +34,6 @@ package struct Layout: Equatable, Sendable {
     package init(_ hosts: [SurveyedHost], joining cluster: Cluster?) throws(Refusal) {
         self.hosts = hosts
         machines = hosts.map { PlannedMachine(host: $0.host) }
-        try refuseRepeats()
         chooseNames(avoiding: cluster?.names ?? [])
         try chooseAddresses(cluster)
         try chooseRange(cluster)
@@ -64,15 +63,6 @@ package struct Layout: Equatable, Sendable {
             "this workstation cannot connect to port \(Join.port) of "
                 + members.map { "'\($0.host)'" }.joined(separator: " or ")
                 + ". Open the TCP ports 2385, 2386 and 2390 for it in the provider's firewall")
-    }
-
-    private func refuseRepeats() throws(Refusal) {
-        for (index, host) in hosts.enumerated() {
-            guard
-                let twin = hosts[..<index].first(where: { $0.report.bootID == host.report.bootID })
-            else { continue }
-            throw Refusal("'\(twin.host)' and '\(host.host)' are the same machine")
-        }
     }
 
     /// A machine keeps its name, unless another has it or it is none of its own.
@@ -153,7 +143,7 @@ package struct Layout: Equatable, Sendable {
     private static func place(
         _ host: SurveyedHost, at address: String?, _ machine: inout PlannedMachine
     ) {
-        machine.address = address
+        (machine.address, machine.isBehindNAT) = (address, address == nil)
         machine.isTranslated = address.map { !host.ownAddresses.contains($0) } ?? false
         guard let address else { return }
         machine.outside = [host.dialled, address].compactMap { $0 }

@@ -79,7 +79,7 @@ package struct ClusterCreateVerb: Verb {
         defer { cluster.close() }
         try ClusterWait(cluster).settle(
             founding.machines, earlier: [], done: "all machines have joined")
-        report(founding.machines, path, config, session)
+        report(try KnownMachines(in: path).machines.filter { !$0.isPending }, path, config, session)
     }
 
     /// The folder is not made in the present directory, where a build or a commit could pick up its keys.

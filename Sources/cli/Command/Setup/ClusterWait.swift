@@ -40,7 +40,8 @@ struct ClusterWait {
     {
         let settling = Settling(
             machines: machines.map(\.name),
-            members: members + machines.filter { $0.role == .member }.map(\.name), earlier: earlier)
+            members: members + machines.filter { $0.role == .member }.map(\.name),
+            behindNAT: machines.filter(\.isBehindNAT).map(\.name), earlier: earlier)
         let (start, deadline) = (loop.now, loop.now + Limits.settling)
         var shown = ""
         while true {
@@ -65,6 +66,14 @@ struct ClusterWait {
                 shown = obstacle
             }
             loop.pause()
+        }
+    }
+
+    /// Names the errors that a change has neither caused nor solved.
+    func mentionErrors() {
+        let problems = (try? ClusterHealth(session, in: nil))?.problems ?? []
+        for problem in problems where problem.severity == .error {
+            session.note("warning: \(problem.sentence). See 'martlet health'".printable)
         }
     }
 }

@@ -53,6 +53,9 @@ struct HostSurvey {
             }
         }
         guard reasons.isEmpty else { throw CommandError(Refusal(reasons)) }
+        try CommandError.checked { () throws(Refusal) in
+            try HostCheck.refuseRepeats(hosts.map { ($0.remote.host, $0.report) })
+        }
         return hosts
     }
 

@@ -39,6 +39,7 @@ package struct MachineAddVerb: Verb {
         try growth.plan(isAgreed: yes)
         try growth.install(earlier: earlier)
         let promoted = try Promotions(session: cluster, folder: folder).fill(earlier: earlier)
+        ClusterWait(cluster).mentionErrors()
         session.print(
             Rendering.object([("machines", growth.machines.json), ("promoted", .strings(promoted))]
             ),

@@ -46,6 +46,7 @@ package struct MachineRetireVerb: Verb {
                 upTo: health.store.members.count, earlier: earlier)
         }
         try ClusterWait(cluster).settle([], earlier: earlier, done: "'\(name)' has left")
+        ClusterWait(cluster).mentionErrors()
         let advice = try RetirementRun.advice(on: name, cluster)
         session.print(
             Rendering.object([("retired", .string(name))]),
@@ -89,7 +90,8 @@ package struct MachineReplaceVerb: Verb {
         try growth.plan(
             replacing: run?.retirement, isAgreed: yes, more: run.map { [$0.question()] } ?? [])
         if run?.retirement.isDead == true { try run?.run(limit: survey.limit) }
-        try growth.install(earlier: earlier)
+        // The old machine may fail meanwhile, which no wait would mend.
+        try growth.install(earlier: nil)
         if run?.retirement.isDead == false {
             for line in growth.machines.dnsRecords { cluster.terminal.printError(line) }
             try run?.run(limit: survey.limit)
@@ -97,6 +99,7 @@ package struct MachineReplaceVerb: Verb {
         _ = try Promotions(session: cluster, folder: folder).fill(
             upTo: health.store.members.count, earlier: earlier)
         try ClusterWait(cluster).settle([], earlier: earlier, done: "'\(name)' has left")
+        ClusterWait(cluster).mentionErrors()
         let advice = try RetirementRun.advice(on: name, cluster)
         session.print(
             Rendering.object([("machines", growth.machines.json), ("retired", .string(name))]),
@@ -112,8 +115,10 @@ package struct MachineReplaceVerb: Verb {
         let own =
             known[host: host.remote.host] ?? PlannedMachine(host: host.remote.host, as: host.report)
         guard host.state.isAssigned, own.name == name else { return false }
-        guard known.retired.contains(name) else {
-            throw .usage("'\(host.remote.host)' is the machine '\(name)' itself")
+        guard known.isSuccessor(host.remote.host, of: name) else {
+            throw .usage(
+                "'\(host.remote.host)' is the machine '\(name)' itself, which is in the cluster. Nothing was changed"
+            )
         }
         return true
     }

@@ -56,7 +56,6 @@ struct RetirementRun {
     }
 
     mutating func run(limit: Instant.Span) throws(CommandError) {
-        try remember { $0.retired = ($0.retired + [retirement.machine]).withoutRepeats }
         retirement.soleDomains = try soleDomains()
         var waiting = (reason: "", since: session.loop.now)
         while true {
@@ -90,7 +89,8 @@ struct RetirementRun {
             try run(
                 VolumeRestoreVerb.self,
                 ["--yes", "--all", "--machine", machine, "--", volume, "latest"])
-        case .promote(let worker): try Promotions(session: session, folder: folder!).promote(worker)
+        case .promote(let worker):
+            try Promotions(session: session, folder: folder!).promote(worker, earlier: nil)
         case .removeMember:
             guard let member = try session.members().members.first(where: { $0.name == machine })
             else { return }
@@ -99,6 +99,9 @@ struct RetirementRun {
         case .stop:
             try RoleOrders(session).retire(machine)
         case .forget:
+            // A recovery drops lost members without a removal.
+            if let folder { try MemberFollowing(session, folder).follow() }
+            try remember { [machine] in $0.retired = ($0.retired + [machine]).withoutRepeats }
             let view = try session.clusterSnapshot(of: nil, with: [.volumes])
             guard try session.deleteRecords(of: machine, view, onlyIfOffline: true) else {
                 throw .failed(
@@ -118,7 +121,11 @@ struct RetirementRun {
             try parsed.perform(session)
             try session.finish()
         } catch {
-            throw .failed("'\(machine)' is still in the cluster: \(error.message)")
+            let advice =
+                verb == MachineDrainVerb.self
+                ? "\nAdd a machine, or change what cannot move, and run the same command again. "
+                    + "'martlet machine uncordon \(machine)' calls the retirement off" : ""
+            throw .failed("'\(machine)' is still in the cluster: \(error.message)\(advice)")
         }
     }
 
