@@ -21,6 +21,14 @@ UNITS = {
     "legacy": f"{LIMITS}User=core\nExecStart=/usr/bin/docker run --rm --name legacy probe sleep 999\n"
     "ExecStop=/usr/bin/docker kill legacy\n",
 }
+HEALTHY = b"""\
+services:
+  web:
+    image: localhost/probe
+    pull_policy: never
+    command: sh -c "trap exit TERM; touch /ready; sleep 999 & wait"
+    healthcheck: {test: [CMD, test, -e, /ready], interval: 2s, timeout: 60s}
+"""
 GREEDY = ["dd", "if=/dev/zero", "of=/dev/null", "bs=150M", "count=1"]
 RULES = b"""\
 *nat
@@ -85,6 +93,15 @@ def check_compose():
     print("ok Compose services see their limits", flush=True)
 
 
+def check_health():
+    """With cgroup2 alone, podman stumbles over the colon in the name of a Compose service's unit."""
+    compose = ["martlet", "compose", "-p", "healthy"]
+    run(*compose, "-f", "-", "up", "--timeout", "5m", stdin=HEALTHY)
+    assert run(*compose, "exec", "-T", "web", "ls", "/ready").stdout == b"/ready\n"
+    run(*compose, "down", "--timeout", "5m")
+    print("ok a Compose service passes its health check", flush=True)
+
+
 def check_iptables():
     """The image has the kernel's modules for the rules of a VPN or of fail2ban."""
     archive = io.BytesIO()
@@ -116,6 +133,7 @@ def main(image):
     print("ok a container with a user namespace reaches the keys", flush=True)
     assert run("cat", "/proc/sys/vm/max_map_count").stdout == b"1048576\n"
     check_compose()
+    check_health()
     check_iptables()
 
 

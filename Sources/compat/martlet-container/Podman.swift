@@ -9,8 +9,16 @@ enum Podman {
     static func command(_ words: [String]) -> [String] { [ContainerPaths.podman] + words }
 
     /// `kind` is "container" or "image". Nil if there is none with this name.
-    static func inspect(_ kind: String, _ name: String) throws(Failure) -> JSON? {
-        let done = try Subprocess.capture(command([kind, "inspect", "--", name]), isQuiet: true)
+    ///
+    /// podman 5.4 cannot inspect a running container whose cgroup has a colon in its path, as that of
+    /// every Compose service has. The kernel shows that path relative to the reader's cgroup namespace,
+    /// so a new one hides the unit's name from a helper that `isInItsUnit`.
+    static func inspect(_ kind: String, _ name: String, isInItsUnit: Bool = false) throws(Failure)
+        -> JSON?
+    {
+        let wrapper = isInItsUnit ? ["/usr/bin/unshare", "--cgroup"] : []
+        let done = try Subprocess.capture(
+            wrapper + command([kind, "inspect", "--", name]), isQuiet: true)
         return done.code == 0 ? (try? JSON(parsing: Array(done.output.utf8)))?.items?.first : nil
     }
 

@@ -11,7 +11,8 @@ struct RunningContainer {
     private let inspection: JSON
 
     init(_ name: String) throws(Failure) {
-        guard let found = try Podman.inspect("container", name), let id = found["Id"]?.text,
+        guard let found = try Podman.inspect("container", name, isInItsUnit: true),
+            let id = found["Id"]?.text,
             let process = found["State"]?["Pid"]?.integer, process > 0
         else { throw Failure("the container '\(name)' is not running") }
         (self.id, self.process, inspection) = (id, process, found)
