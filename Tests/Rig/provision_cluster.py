@@ -1,10 +1,11 @@
 """Changes to running machines, and membership over time, on three members and a worker with TLS."""
 
 import json
+import re
 import subprocess
 
 from clusters import FOUR
-from image_nodes import add, boot_id, destructive, main, needs, node, rig, slow, until, write
+from image_nodes import add, boot_id, destructive, main, needs, node, reboot, rig, slow, until, write
 from nodes import rig_folder
 from releases import FOLDER, command, leadership, martlet, problem_kinds, query, sh, signal_cli
 from web_traffic import conditions
@@ -271,11 +272,17 @@ def test_a_blank_machine_replaces_a_dead_member():
 @slow
 @destructive
 def test_a_reset_member_leaves_and_joins_again():
-    before, boot = voters(), boot_id("n3")
-    write("n3", "/var/lib/martlet/provision/user-data", member_config())
+    before, boot, own = voters(), boot_id("n3"), FOLDER / "cluster" / "config"
+    own.write_text(re.sub(r"(?m)^store = .*", "store = 10.99.0.3:2390", own.read_text()))
+    write("n3", "/var/lib/martlet/provision/user-data", "#cloud-config\n")
     sh("n3", "echo data >/srv/application")
     martlet("machine", "reset", "n3", "--yes")
+    assert sorted(re.findall(r"([\d.]+):2390", own.read_text())) == ["10.99.0.1", "10.99.0.2"]
     until("it has rebooted", lambda: boot_id("n3") not in ("", boot))
+    until("it is not listed", lambda: "n3" not in martlet("machine", "list").stdout)
+    assert "n3" not in martlet("health", code=None).stdout
+    write("n3", "/var/lib/martlet/provision/user-data", member_config())
+    reboot("n3", "martlet", "machine", "reset", "--local", "--yes")
     until("it is a new voter", lambda: len(now := voters()) == 3 and now["n3"] != before["n3"])
     assert sh("n3", "cat /srv/application; test ! -e /etc/site") == "data"
 
