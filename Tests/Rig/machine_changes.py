@@ -128,6 +128,7 @@ def test_it_grows_to_three_members():
     assert "'n2' has become a member" in operator("machine", "add", host("n3"), "--yes").stdout
     expect(["n1", "n2", "n3"])
     assert sh("n2", "systemctl show -P MainPID idle") == process != "0"
+    assert "already in the cluster" in operator("machine", "replace", "n1", host("n2"), "--yes", code=2).stderr
     martlet("unit", "destroy", "idle", "--yes")
     verify("growing", began)
 

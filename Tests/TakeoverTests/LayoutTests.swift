@@ -57,6 +57,20 @@ import Testing
         #expect(known.retired.isEmpty)
     }
 
+    @Test func aMachineOfTheClusterReplacesOnlyTheOneThatItWasAddedFor() throws {
+        var (known, machine) = (KnownMachines(), PlannedMachine(host: "h"))
+        (machine.hostName, machine.replaces) = ("m4", "m1")
+        known.record(machine)
+        #expect(known.mayReplace("m2", with: "h") && !known.mayReplace("m1", with: "other"))
+        machine.isPending = false
+        known.record(machine)
+        known = try #require(KnownMachines(decoding: known.encoded))
+        #expect(known.mayReplace("m1", with: "h") && !known.mayReplace("m2", with: "h"))
+        (machine.host, machine.hostName, machine.replaces) = ("other", "m1", nil)
+        known.record(machine)
+        #expect(!known.mayReplace("m1", with: "h"))
+    }
+
     private let three = (1...3).map {
         Host(own: ["203.0.113.\($0)", "10.0.0.\($0)"], dialled: "203.0.113.\($0)")
     }

@@ -57,6 +57,39 @@ import Wire
         #expect(retirement.next(without("m1", bench), members: members("m2")) == .forget)
     }
 
+    /// A retirement of m1 whose volumes have moved.
+    private func emptied(isForced: Bool = false) -> (Retirement, ClusterView) {
+        let bench = Bench()
+        var retirement = Retirement(of: "m1", bench.view, isForced: isForced, mayPromote: false)
+        drain(bench)
+        retirement.finished(.drain)
+        bench.run(60)
+        return (retirement, bench.view)
+    }
+
+    @Test func aMachineStaysUntilAnOnlineOneHasItsImages() {
+        var (retirement, view) = emptied()
+        let blob = ImageBlob(sha256: Array(repeating: 7, count: 32), size: 1)
+        view.pushedImages.images[ImageKey(.image, "app@d", in: "")] =
+            PushedImage(platforms: [ImagePlatform(manifest: blob)])
+        for name in ["m1", "m2"] {
+            view.pushedImages.inventories[BlobHolder(name, isWorker: false)] =
+                BlobInventory(blobs: blob.sha256)
+        }
+        #expect(retirement.next(view, members: []) == .stop)
+        view.machines["m3"] = view.machines.removeValue(forKey: "m2")
+        #expect(
+            retirement.next(view, members: []) == .wait("other machines to copy its pushed images"))
+    }
+
+    @Test func aLiveMemberStaysWhileAnotherIsDown() {
+        var (retirement, view) = emptied()
+        view.store = StoreReport([.init(id: 3, name: "m3", response: .unreachable("refused"))])
+        let all = members("m1", "m2", "m3", "m4")
+        #expect("\(retirement.next(view, members: all))".contains("which is down"))
+        #expect(emptied(isForced: true).0.next(view, members: all) == .removeMember)
+    }
+
     @Test(arguments: [
         ("Standby=5s", Retirement.Step.promoteCopy(volume: "db")), ("", .restore(volume: "db")),
     ])

@@ -8,6 +8,8 @@ enum Limits {
     static let changePickup = Instant.Span.seconds(30)
     static let revertAfter = Instant.Span.seconds(60)
     static let changeLeaseSeconds: Int64 = 30
+    /// How long `machine retire` keeps the lock for a machine that was told to stop.
+    static let retirementHold = Instant.Span.seconds(120)
     /// How long certificates are valid, unless told otherwise: an authority's, and all others.
     static let authorityDays = 3_650
     static let certificateDays = 365

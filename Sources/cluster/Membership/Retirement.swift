@@ -89,8 +89,8 @@ package struct Retirement: Sendable {
     private func hasOnlyCopyOfImage(_ view: ClusterView) -> Bool {
         let placement = BlobPlacement(view.pushedImages.inventories)
         return view.pushedImages.images.values.flatMap(\.blobs).contains { blob in
-            let holders = placement.holders(of: blob.sha256)
-            return !holders.isEmpty && holders.allSatisfy { $0.name == machine }
+            let holders = placement.holders(of: blob.sha256).map(\.name)
+            return holders.filter { view.machines[$0] != nil } == [machine]
         }
     }
 
@@ -99,8 +99,8 @@ package struct Retirement: Sendable {
         let remedy = "'martlet volume \(source.rawValue) \(name)'"
         guard isDead || view.isEmptying(machine) else {
             return .refuse(
-                "it has gone offline with '\(name)'. Run this command again, when it is back or to go on without it"
-            )
+                "it has gone offline with '\(name)'. Run this command again when it is back"
+                    + (source == .nothing ? "" : ", or to go on without it"))
         }
         // A machine that fails while it is being emptied is likely to return, with all its data.
         guard isDead, !view.isEmptying(machine) || !taken.isEmpty else {
@@ -159,6 +159,14 @@ package struct Retirement: Sendable {
         guard !membership.members.isEmpty else {
             return .refuse("it is the only member, and no worker can take its place")
         }
-        return .removeMember
+        guard !isForced, let other = unreachableMember(view) else { return .removeMember }
+        return .wait("the member '\(other)', which is down. If it is lost, retire it first")
+    }
+
+    private func unreachableMember(_ view: ClusterView) -> String? {
+        view.store?.members.first { member in
+            guard case .unreachable = member.response else { return false }
+            return member.name != machine && !member.isLearner
+        }?.name
     }
 }

@@ -21,6 +21,8 @@ package struct PlannedMachine: Equatable, Sendable {
     package var publicAddresses: [String] = []
     /// A command has begun to set it up, and has not seen it join.
     package var isPending = true
+    /// The name of the machine that it was added in place of.
+    package var replaces: String?
 
     package init(host: String) { self.host = host }
 
@@ -49,7 +51,16 @@ package struct KnownMachines: Equatable, Sendable {
     package mutating func record(_ machine: PlannedMachine) {
         machines.removeAll { $0.host == machine.host || $0.name == machine.name }
         machines.append(machine)
-        if !machine.isPending { retired.removeAll { $0 == machine.name } }
+        guard !machine.isPending else { return }
+        retired.removeAll { $0 == machine.name }
+        for index in machines.indices where machines[index].replaces == machine.name {
+            machines[index].replaces = nil
+        }
+    }
+
+    /// Whether a command to replace `name` may go on with this host, which is already in the cluster.
+    package func mayReplace(_ name: String, with host: String) -> Bool {
+        self[host: host].map { $0.isPending || $0.replaces == name } == true
     }
 
     /// Whether an unfinished command has given a retired machine's name to the one at this host.
@@ -73,6 +84,7 @@ package struct KnownMachines: Equatable, Sendable {
             machine.isTranslated = item["translated"]?.isTrue == true
             machine.publicAddresses = item["public_addresses"]?.items?.compactMap(\.text) ?? []
             machine.isPending = item["pending"]?.isTrue == true
+            machine.replaces = item["replaces"]?.text
             machines.append(machine)
         }
     }
@@ -85,6 +97,7 @@ package struct KnownMachines: Equatable, Sendable {
                 "translated": .bool($0.isTranslated), "behind_nat": .bool($0.isBehindNAT),
                 "outside": $0.outside.map(JSON.string) ?? .null,
                 "public_addresses": .strings($0.publicAddresses), "pending": .bool($0.isPending),
+                "replaces": $0.replaces.map(JSON.string) ?? .null,
             ])
         }
         let json = JSON([

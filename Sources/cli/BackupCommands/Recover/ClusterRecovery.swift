@@ -15,6 +15,8 @@ package struct ClusterRecovery {
     private let from: String?
     private let overwrite: Bool
     private let yes: Bool
+    /// The command goes on to add machines.
+    package var hasNewMachines = false
 
     package init(dir: String?, backup: String?, from: String?, overwrite: Bool, yes: Bool) {
         (self.dir, self.backup, self.from) = (dir, backup, from)
@@ -185,7 +187,7 @@ package struct ClusterRecovery {
         let lines = [
             "recovered the store, with \(Formatting.count(members.count, "member")): "
                 + members.joined(separator: ", "),
-            missing.isEmpty
+            missing.isEmpty || hasNewMachines
                 ? nil
                 : "To replace the members at \(missing.joined(separator: ", ")), run 'martlet machine "
                     + "replace OLD HOST', or boot blank machines with member.yaml.",

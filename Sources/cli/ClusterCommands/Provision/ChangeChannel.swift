@@ -83,6 +83,29 @@ final class ChangeChannel {
         return try awaitReport(request, of: machine, within: limit, after: .trial)
     }
 
+    /// Keeps the lock until the condition holds, or for at most `limit`.
+    func hold(for limit: Instant.Span, until condition: () throws(CommandError) -> Bool)
+        throws(CommandError)
+    {
+        let deadline = Loop.clock + limit
+        while Loop.clock < deadline, try !condition() {
+            renewLease()
+            if session.loop.run(for: .milliseconds(200), until: { interrupt.came }) {
+                throw .failed("interrupted")
+            }
+        }
+    }
+
+    private func renewLease() {
+        guard Loop.clock.since(renewed) > .seconds(1) else { return }
+        renewed = Loop.clock
+        let _: LeaseKeepAliveResponse? = try? session.call("renew the lease") {
+            $0.keepAlive(
+                LeaseKeepAliveRequest(id: lease),
+                CallPolicy(timeout: CommandBase.Limits.releaseTimeout), then: $1)
+        }
+    }
+
     /// A change may restart the member that this command is connected to.
     private var patientPolicy: CallPolicy {
         CallPolicy(timeout: Limits.changePickup, rounds: nil, mayRepeat: true)
@@ -110,12 +133,7 @@ final class ChangeChannel {
         let deadline = Loop.clock + limit
         let policy = CallPolicy(timeout: CommandBase.Limits.releaseTimeout)
         while Loop.clock < deadline {
-            if Loop.clock.since(renewed) > .seconds(1) {
-                renewed = Loop.clock
-                let _: LeaseKeepAliveResponse? = try? session.call("renew the lease") {
-                    $0.keepAlive(LeaseKeepAliveRequest(id: lease), policy, then: $1)
-                }
-            }
+            renewLease()
             let answer: RangeResponse? = try? session.call("read the report") {
                 $0.range(RangeRequest(key: ChangeReport.key(of: machine)), policy, then: $1)
             }

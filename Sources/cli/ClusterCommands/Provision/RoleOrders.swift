@@ -13,27 +13,43 @@ package struct RoleOrders {
 
     /// `text` is a member's cloud-config.
     package func promote(_ machine: String, with text: [UInt8]) throws(CommandError) {
-        try send(.promote, text, to: machine, "make '\(machine)' a member")
+        try awaitEarlierRequest(to: machine)
+        let channel = try ChangeChannel(session, locks: false)
+        defer { channel.close() }
+        try send(.promote, text, to: machine, over: channel, "make '\(machine)' a member")
     }
 
-    package func retire(_ machine: String) throws(CommandError) {
-        try send(.retire, nil, to: machine, "stop '\(machine)'")
+    /// False if another command has the cluster's lock, or the machine is not ready.
+    ///
+    /// The lock is held from that check until the machine is gone. Otherwise, two machines that retire
+    /// at once could each count on the other's copy of an image.
+    package func retire(
+        _ machine: String, if isReady: () throws(CommandError) -> Bool,
+        until isGone: () throws(CommandError) -> Bool
+    ) throws(CommandError) -> Bool {
+        try awaitEarlierRequest(to: machine)
+        guard let channel = try? ChangeChannel(session, locks: true) else { return false }
+        defer { channel.close() }
+        guard try isReady() else { return false }
+        try send(.retire, nil, to: machine, over: channel, "stop '\(machine)'")
+        try channel.hold(for: Limits.retirementHold, until: isGone)
+        return true
     }
 
-    private func send(
-        _ action: ChangeRequest.Action, _ text: [UInt8]?, to machine: String, _ what: String
-    )
-        throws(CommandError)
-    {
-        // The request of a command that was killed lasts as long as its lease.
+    /// The request of a command that was killed lasts as long as its lease.
+    private func awaitEarlierRequest(to machine: String) throws(CommandError) {
         let deadline = session.loop.now + .seconds(UInt64(Limits.changeLeaseSeconds) + 5)
         while session.loop.now < deadline,
-            try session.readKey(ChangeRequest.key(of: machine), what) != nil
+            try session.readKey(ChangeRequest.key(of: machine), "read earlier requests") != nil
         {
             _ = session.loop.run(for: .seconds(1)) { false }
         }
-        let channel = try ChangeChannel(session, locks: false)
-        defer { channel.close() }
+    }
+
+    private func send(
+        _ action: ChangeRequest.Action, _ text: [UInt8]?, to machine: String,
+        over channel: ChangeChannel, _ what: String
+    ) throws(CommandError) {
         var request = ChangeRequest(id: "", action: action)
         request.source = "martlet machine \(session.verbName)"
         let report = try channel.send(request, text: text, to: machine)

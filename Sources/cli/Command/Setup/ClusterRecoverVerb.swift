@@ -66,9 +66,10 @@ package struct ClusterRecoverVerb: Verb {
         }
         let hosts = Array(arguments.dropFirst(named == nil ? 0 : 1))
         let dir = named ?? (backup == nil && hosts.isEmpty ? nil : own)
-        let recovery = ClusterRecovery(
+        var recovery = ClusterRecovery(
             dir: dir, backup: backup, from: from, overwrite: overwrite, yes: yes)
         guard let dir, !hosts.isEmpty else { return try recovery.perform(session) }
+        recovery.hasNewMachines = true
         let (folder, survey) = (try OperatorFolder(dir), try HostSurvey(session))
         let cluster = CommandContext(
             nestedIn: session, config: globalOptions.config ?? folder.config)

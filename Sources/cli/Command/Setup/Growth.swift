@@ -41,7 +41,7 @@ final class Growth {
     func plan(replacing old: Retirement? = nil, isAgreed: Bool, more: [String] = [])
         throws(CommandError)
     {
-        try finishEarlierRun()
+        try finishEarlierRun(replacing: old?.machine)
         let fresh = hosts.filter { !$0.state.isAssigned }
         let health = try ClusterWait(session).working()
         let membership = Membership(
@@ -54,7 +54,7 @@ final class Growth {
         }
         let changes = membership.changes(adding: layout?.reachable ?? 0)
         layout?.makeMembers(changes.members)
-        let new = layout?.machines ?? []
+        let new = (layout?.machines ?? []).replacing(old?.machine)
         machines += new
         let run = InstallationRun(fresh, as: new, survey, authorities: folder.authorities, session)
         try run.confirm(isAgreed, more: changes.promotions.map { "make '\($0)' a member" } + more)
@@ -75,12 +75,12 @@ final class Growth {
     }
 
     /// These machines count among the cluster's before the others get their roles.
-    private func finishEarlierRun() throws(CommandError) {
+    private func finishEarlierRun(replacing old: String?) throws(CommandError) {
         let (begun, known) = (hosts.filter(\.state.isAssigned), try KnownMachines(in: folder.path))
         guard !begun.isEmpty else { return }
         machines = begun.map {
             known[host: $0.remote.host] ?? PlannedMachine(host: $0.remote.host, as: $0.report)
-        }
+        }.replacing(old)
         try InstallationRun(begun, as: machines, survey, authorities: folder.authorities, session)
             .run(in: folder.path, members: listedMembers()) { folder }
         try ClusterWait(session).settle(machines, earlier: nil, done: "all machines have joined")
@@ -124,6 +124,16 @@ final class Growth {
             throw .failed(
                 "the token in \(file) is \(state). Put in one from 'martlet cluster token create'. Nothing was changed"
             )
+        }
+    }
+}
+
+extension [PlannedMachine] {
+    fileprivate func replacing(_ old: String?) -> [PlannedMachine] {
+        map {
+            var machine = $0
+            machine.replaces = old ?? machine.replaces
+            return machine
         }
     }
 }

@@ -86,7 +86,14 @@ package struct MachineReplaceVerb: Verb {
         var run = try RetirementRun(old, isForced: force, folder, cluster)
         let name = run?.retirement.machine ?? old
         let growth = try Growth([host], folder, survey, cluster)
-        if try isSuccessor(growth.hosts[0], of: name, folder) { run = nil }
+        let (new, known) = (growth.hosts[0], try KnownMachines(in: folder.path))
+        if try isSuccessor(new, of: name, known) { run = nil }
+        guard run == nil || !new.state.isAssigned || known.mayReplace(name, with: new.remote.host)
+        else {
+            throw .usage(
+                "'\(new.remote.host)' is already in the cluster. Name a new machine, or run "
+                    + "'martlet machine retire \(name)'. Nothing was changed")
+        }
         try growth.plan(
             replacing: run?.retirement, isAgreed: yes, more: run.map { [$0.question()] } ?? [])
         if run?.retirement.isDead == true { try run?.run(limit: survey.limit) }
@@ -108,10 +115,9 @@ package struct MachineReplaceVerb: Verb {
     }
 
     /// Whether an earlier run has given the old machine's name to the new one.
-    private func isSuccessor(_ host: CheckedHost, of name: String, _ folder: OperatorFolder)
+    private func isSuccessor(_ host: CheckedHost, of name: String, _ known: KnownMachines)
         throws(CommandError) -> Bool
     {
-        let known = try KnownMachines(in: folder.path)
         let own =
             known[host: host.remote.host] ?? PlannedMachine(host: host.remote.host, as: host.report)
         guard host.state.isAssigned, own.name == name else { return false }

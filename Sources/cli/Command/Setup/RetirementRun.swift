@@ -20,7 +20,7 @@ struct RetirementRun {
     private let view: ClusterView
 
     static var forceHelp: ArgumentHelp {
-        "Go on even if it has the only copy of a volume, or DNS records lead only to it."
+        "Go on even if it has the only copy of a volume, DNS records lead only to it, or another member is down."
     }
 
     /// Nil if an earlier run has finished the work. `session` is a nested one.
@@ -59,30 +59,34 @@ struct RetirementRun {
         retirement.soleDomains = try soleDomains()
         var waiting = (reason: "", since: session.loop.now)
         while true {
-            let step = retirement.next(
-                try ClusterWait(session).working().view, members: try session.members().members)
-            if case .wait(let reason) = step {
-                if reason != waiting.reason {
-                    session.note("waiting for \(reason)".printable)
-                    waiting = (reason, session.loop.now)
-                }
-                guard session.loop.now.since(waiting.since) < limit else {
-                    throw .failed(
-                        "timed out waiting for \(reason). Run the same command again to continue"
-                            .printable)
-                }
-                session.loop.pause()
+            let step = try nextStep()
+            guard let reason = try perform(step) else {
+                retirement.finished(step)
+                if step == .forget { return }
                 continue
             }
-            try perform(step)
-            retirement.finished(step)
-            if step == .forget { return }
+            if reason != waiting.reason {
+                session.note("waiting for \(reason)".printable)
+                waiting = (reason, session.loop.now)
+            }
+            guard session.loop.now.since(waiting.since) < limit else {
+                throw .failed(
+                    "timed out waiting for \(reason). Run the same command again to continue"
+                        .printable)
+            }
+            session.loop.pause()
         }
     }
 
-    private func perform(_ step: Retirement.Step) throws(CommandError) {
+    private func nextStep() throws(CommandError) -> Retirement.Step {
+        retirement.next(
+            try ClusterWait(session).working().view, members: try session.members().members)
+    }
+
+    /// Returns what the step has to wait for; nil if it is done.
+    private func perform(_ step: Retirement.Step) throws(CommandError) -> String? {
         switch step {
-        case .drain: try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
+        case .drain: try drain()
         case .promoteCopy(let volume):
             try run(VolumePromoteVerb.self, ["--yes", "--machine", machine, "--", volume])
         case .restore(let volume):
@@ -93,11 +97,16 @@ struct RetirementRun {
             try Promotions(session: session, folder: folder!).promote(worker, earlier: nil)
         case .removeMember:
             guard let member = try session.members().members.first(where: { $0.name == machine })
-            else { return }
+            else { break }
             session.note("removing '\(machine)' from the store's members")
             try session.remove(member, with: folder)
         case .stop:
-            try RoleOrders(session).retire(machine)
+            let isTold = try RoleOrders(session).retire(
+                machine, if: { () throws(CommandError) in try nextStep() == .stop },
+                until: { () throws(CommandError) in
+                    try ClusterWait(session).working().view.machines[machine] == nil
+                })
+            if !isTold { return "another command that is changing machines" }
         case .forget:
             // A recovery drops lost members without a removal.
             if let folder { try MemberFollowing(session, folder).follow() }
@@ -111,7 +120,20 @@ struct RetirementRun {
                 $0.machines.removeAll { $0.name == machine && !$0.isPending }
             }
         case .refuse(let reason): throw .failed("cannot retire '\(machine)': \(reason)".printable)
-        case .wait: break
+        case .wait(let reason): return reason
+        }
+        return nil
+    }
+
+    private func drain() throws(CommandError) {
+        do throws(CommandError) {
+            try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
+        } catch {
+            // The machine may have failed meanwhile, which more room would not mend.
+            if let step = try? nextStep(), case .refuse = step { _ = try perform(step) }
+            throw .failed(
+                "\(error.message)\nAdd a machine, or change what cannot move, and run the same command "
+                    + "again. 'martlet machine uncordon \(machine)' calls the retirement off")
         }
     }
 
@@ -121,11 +143,7 @@ struct RetirementRun {
             try parsed.perform(session)
             try session.finish()
         } catch {
-            let advice =
-                verb == MachineDrainVerb.self
-                ? "\nAdd a machine, or change what cannot move, and run the same command again. "
-                    + "'martlet machine uncordon \(machine)' calls the retirement off" : ""
-            throw .failed("'\(machine)' is still in the cluster: \(error.message)\(advice)")
+            throw .failed("'\(machine)' is still in the cluster: \(error.message)")
         }
     }
 
