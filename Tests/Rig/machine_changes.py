@@ -226,4 +226,17 @@ def test_a_lost_cluster_is_restored_on_a_new_machine():
     assert not LEDGER.compare(rows).missing
 
 
+@slow
+@needs(test_a_lost_cluster_is_restored_on_a_new_machine)
+def test_the_two_machines_with_the_images_retire_at_once():
+    began = time.monotonic()
+    operator("machine", "add", host("n3"), host("n6"), "--yes")
+    until("each image has two copies", lambda: {row["copies"] for row in query("image", "list")} == {2})
+    holders = query("image", "list")[0]["machines"]
+    commands = [subprocess.Popen(ssh_hosts.command("machine", "retire", name, "--yes")) for name in holders]
+    assert [process.wait() for process in commands] == [0, 0]
+    assert {row["copies"] for row in query("image", "list")} == {1}
+    verify("retiring two machines", began)
+
+
 main(__doc__, globals(), setup)
