@@ -45,6 +45,11 @@ import Testing
         }
     }
 
+    @Test func aRebootDuringTheChecksIsNoticed() {
+        let reports = [["boot": "1"], ["boot": "2"], ["boot": "1", "systemd": "stopping"]]
+        #expect(reports.map { report($0).isStill(in: "1") } == [true, false, false])
+    }
+
     @Test func aMachineSucceedsItsNamesakeOnlyUntilItHasJoined() {
         var (known, machine) = (KnownMachines(), PlannedMachine(host: "h"))
         machine.hostName = "m1"

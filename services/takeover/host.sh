@@ -53,6 +53,8 @@ report_cluster() {
 report_progress() {
     [ ! -e $work/digest ] || fact payload "$(cat $work/digest)"
     [ ! -e $work/attempt ] || fact attempt "$(cat $work/attempt)"
+    # The jump of a command that was killed goes on, and holds this lock.
+    [ ! -e $work/digest ] || flock --nonblock --shared $work/digest true || fact leaving
     ! systemctl --quiet is-active martlet-leave.timer martlet-leave.service || fact leaving
     grep -o 'martlet\.takeover=[^ ]*' /proc/cmdline | cut -d = -f 2 | facts takeover
     if is_martlet && ! is_installed_martlet; then
@@ -259,6 +261,8 @@ leave() {
 
 # jump kexec|grub KERNEL-ARGUMENTS: starts Martlet from memory. The input is for write_files.
 jump() {
+    exec 9<$work/digest
+    flock 9
     make_initrd >$work/initrd.full
     if [ "$1" = kexec ]; then
         $work/load-kernel $work/vmlinuz $work/initrd.full "$2"

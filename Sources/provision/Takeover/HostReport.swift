@@ -44,7 +44,7 @@ package struct HostReport: Equatable, Sendable {
 
     /// `authorities` are the fingerprints of the wanted cluster's CAs.
     package func state(for authorities: [String]) -> State {
-        if facts.has("leaving") || facts["systemd"] == "stopping" { return .rebooting }
+        if isLeaving { return .rebooting }
         if facts.has("in-memory") {
             switch facts["installation"] {
             case "failed": return .writeFailed(facts["installation-error"] ?? "no reason is known")
@@ -63,6 +63,10 @@ package struct HostReport: Equatable, Sendable {
         case .joining, nil: return .joining(message)
         }
     }
+
+    package func isStill(in boot: String) -> Bool { bootID == boot && !isLeaving }
+
+    private var isLeaving: Bool { facts.has("leaving") || facts["systemd"] == "stopping" }
 
     private func joinStatus(_ key: String) -> String? {
         facts.all("join").first { $0.hasPrefix("\(key) = ") }

@@ -120,7 +120,19 @@ struct HostSurvey {
                 }
             }
         }
+        try requireSameBoot(checked)
         return hosts
+    }
+
+    /// Nobody reaches a machine that reboots, so it would seem to be behind NAT.
+    private func requireSameBoot(_ hosts: [CheckedHost]) throws(CommandError) {
+        for (host, output) in zip(hosts, try require(hosts) { _ in ["status"] })
+        where HostReport(output)?.isStill(in: host.report.bootID) != true {
+            throw CommandError(
+                Refusal(
+                    "'\(host.remote.destination)' rebooted while it was checked. Run the same command again"
+                ))
+        }
     }
 
     private func reaches(_ agent: MachineConnection?, _ host: String, _ port: UInt16) -> Bool {
