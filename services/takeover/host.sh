@@ -12,6 +12,7 @@ records=/var/lib/martlet/provision
 seed=lib/cloud/seed/nocloud
 kept=/run/martlet-boot/state.tar
 grub_files=/boot/martlet-takeover
+leaving=/run/martlet-leaving.lock
 
 # fact NAME VALUE...: the mark tells a fact from whatever the login shell prints.
 fact() { printf '@%s\n' "$*"; }
@@ -53,8 +54,7 @@ report_cluster() {
 report_progress() {
     [ ! -e $work/digest ] || fact payload "$(cat $work/digest)"
     [ ! -e $work/attempt ] || fact attempt "$(cat $work/attempt)"
-    # The jump of a command that was killed goes on, and holds this lock.
-    [ ! -e $work/digest ] || flock --nonblock --shared $work/digest true || fact leaving
+    [ ! -e $leaving ] || flock --nonblock --shared $leaving true || fact leaving
     ! systemctl --quiet is-active martlet-leave.timer martlet-leave.service || fact leaving
     grep -o 'martlet\.takeover=[^ ]*' /proc/cmdline | cut -d = -f 2 | facts takeover
     if is_martlet && ! is_installed_martlet; then
@@ -259,10 +259,15 @@ leave() {
     systemd-run --quiet --collect --unit=martlet-leave --on-active=1s --timer-property=AccuracySec=100ms "$@"
 }
 
+# A step goes on if its command is killed. The next command must not plan with a system that is about to end.
+begin_leaving() {
+    exec 9>$leaving
+    flock 9
+}
+
 # jump kexec|grub KERNEL-ARGUMENTS: starts Martlet from memory. The input is for write_files.
 jump() {
-    exec 9<$work/digest
-    flock 9
+    begin_leaving
     make_initrd >$work/initrd.full
     if [ "$1" = kexec ]; then
         $work/load-kernel $work/vmlinuz $work/initrd.full "$2"
@@ -291,6 +296,7 @@ install_on() {
 
 # Provisions a machine that runs the image again. The input is for write_files, and has 'user-data'.
 join() {
+    begin_leaving
     folder=$records
     [ ! -e /var/$seed/user-data ] || [ -e $records/user-data ] || folder=/var/$seed
     rm -rf /run/martlet-state
