@@ -124,7 +124,10 @@ def test_it_grows_to_three_members():
     expect(["n1"], ["n2"])
     martlet("unit", "start", save("idle.service", "[Service]\nExecStart=sleep infinity\n[X-Martlet]\nMachineID=n2\n"))
     process = sh("n2", "systemctl show -P MainPID idle")
+    # No machine is admitted meanwhile, so the command cannot get past this step.
+    sh("n1", "systemctl kill --signal=STOP martlet-provision")
     interrupt(["machine", "add", host("n3"), "--yes"], at="n3: joining")
+    sh("n1", "systemctl kill --signal=CONT martlet-provision")
     assert "'n2' has become a member" in operator("machine", "add", host("n3"), "--yes").stdout
     expect(["n1", "n2", "n3"])
     assert sh("n2", "systemctl show -P MainPID idle") == process != "0"
@@ -213,7 +216,10 @@ def test_a_lost_majority_is_recovered_on_new_machines():
 @needs(test_a_lost_majority_is_recovered_on_new_machines)
 def test_a_lost_cluster_is_restored_on_a_new_machine():
     new, copied = blank("n9"), time.monotonic()
-    operator("volume", "backup")
+    until(
+        "the recovered machines have reported their copies",
+        lambda: not operator("volume", "backup", code=None).returncode,
+    )
     operator("backup", "create")
     assert "still answers" in operator("cluster", "recover", "--backup", "latest", new, "--yes", code=1).stderr
     for row in query("machine", "list"):
