@@ -11,7 +11,6 @@ import time
 
 import acme
 import bucket
-import compose_site
 import ssh_hosts
 from application import LEDGER, SOURCE
 from compose_site import DOMAIN, SHOP, Site, compose
@@ -38,9 +37,14 @@ def host(name):
     return f"core@{ADDRESSES[name]}"
 
 
-def rows():
-    answers = (acme.curl(f"https://{DOMAIN}/rows", address, "--fail").stdout for address in ADDRESSES.values())
+def ask(path):
+    """The answer of any machine that serves the site."""
+    answers = (acme.curl(f"https://{DOMAIN}{path}", address, "--fail").stdout for address in ADDRESSES.values())
     return json.loads(next(filter(None, answers), "null"))
+
+
+def rows():
+    return ask("/rows")
 
 
 def verify(title, since):
@@ -98,9 +102,7 @@ def test_one_machine_is_a_complete_cluster():
     client = [SOURCE / "client.py", "--domain", DOMAIN, "--ca", acme.ROOT, LEDGER.path, *ADDRESSES.values()]
     rig("spawn", sys.executable, *map(str, client))
     if SITE.has_runs:
-        LEDGER.runs.read = lambda: json.loads(
-            compose_site.get("/runs", ADDRESSES[query("machine", "list")[0]["machine"]])
-        )
+        LEDGER.runs.read = lambda: until("the runs are read", lambda: (runs := ask("/runs")) is not None and [runs])[0]
     verify("one machine", None)
 
 
@@ -242,6 +244,8 @@ def test_the_two_machines_with_the_images_retire_at_once():
     commands = [subprocess.Popen(ssh_hosts.command("machine", "retire", name, "--yes")) for name in holders]
     assert [process.wait() for process in commands] == [0, 0]
     assert {row["copies"] for row in query("image", "list")} == {1}
+    # The cloud-config of the last machine still lists it as a member.
+    assert "as a worker" in operator("machine", "add", host(holders[0]), "--yes").stdout
     verify("retiring two machines", began)
 
 

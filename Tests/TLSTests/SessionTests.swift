@@ -182,6 +182,20 @@ struct SessionTests {
         #expect(try !opens(worker, at: "203.0.113.1"))
     }
 
+    @Test func aWorkerAtTheAddressOfAFormerMemberIsNoStore() throws {
+        let opened = try [
+            town.certifiedKey(.member("m1", addresses: ["10.0.0.1"])),
+            town.certifiedKey(.member("m2", addresses: ["10.0.0.2"])),
+            town.certifiedKey(.worker("w1", addresses: ["10.0.0.1"])),
+        ].map { key in
+            let talk = SessionPair(
+                try client(), try town.context(key), expecting: .store(.host("10.0.0.1")))
+            talk.transfer()
+            return talk.isOpen
+        }
+        #expect(opened == [true, false, false])
+    }
+
     @Test func membersAskForNamesAndNotForAddresses() throws {
         let m1 = try town.context(town.certifiedKey(.member("m1", addresses: ["10.0.0.1"])))
         let m2 = try town.context(town.certifiedKey(.member("ø, 2", addresses: ["10.0.0.2"])))

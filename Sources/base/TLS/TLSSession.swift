@@ -32,10 +32,8 @@ internal import CTLS
         if !context.authorities.isEmpty {
             unsafe SSL_set_verify(raw, SSL_VERIFY_PEER, Verifier.callback)
         }
-        switch expectation {
-        case .host(let host), .hostOrMember(let host):
-            if !IPAddress.isOne(host) { unsafe ctls_set_server_name(raw, host) }
-        case .member, .anyMember, .user: break
+        if let host = expectation.dialledHost, !IPAddress.isOne(host) {
+            unsafe ctls_set_server_name(raw, host)
         }
         unsafe advance(UnsafeRawBufferPointer(start: nil, count: 0), &out)
     }

@@ -12,6 +12,8 @@ package enum ExpectedPeer: Equatable, Sendable {
     case anyMember
     /// Any certificate with a valid common name.
     case user
+    /// That identity, but no worker: one may have got the address of a member that has left.
+    indirect case store(ExpectedPeer)
 }
 
 extension ExpectedPeer {
@@ -30,6 +32,18 @@ extension ExpectedPeer {
             certificate.memberName != nil
                 ? nil : .nameMismatch(expected: "a member", found: certificate.holder)
         case .user: certificate.commonName == nil ? .noCommonName : nil
+        case .store(let identity):
+            certificate.workerName == nil
+                ? identity.rejection(to: certificate)
+                : .nameMismatch(expected: "a member", found: certificate.holder)
+        }
+    }
+
+    var dialledHost: String? {
+        switch self {
+        case .host(let host), .hostOrMember(let host): host
+        case .store(let identity): identity.dialledHost
+        case .member, .anyMember, .user: nil
         }
     }
 }

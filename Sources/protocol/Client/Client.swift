@@ -324,7 +324,7 @@ package final class Client {
         let channel = Channel(
             on: loop, to: address, settings,
             generator: SeededGenerator(seed: seed, name: "channel"),
-            keyring: keyring, transport: transport)
+            keyring: keyring, transport: transport, isStore: true)
         channels[address] = channel
         channel.initialCall = credentials?.initialCall
         channel.onUp = { [weak self] in self?.clusters[address] = $0.clusterID }

@@ -31,14 +31,16 @@ package final class Channel {
 
     package init(
         on loop: Loop, to address: Address, _ settings: Settings, generator: SeededGenerator,
-        waits: Bool = false, keyring: Keyring? = nil, transport: any Transport = DirectTransport()
+        waits: Bool = false, keyring: Keyring? = nil, transport: any Transport = DirectTransport(),
+        isStore: Bool = false
     ) {
         self.loop = loop
         self.waits = waits
         self.settings = settings
         dialer = Dialer(
             on: loop, to: address, settings, generator: generator,
-            security: Security(keyring, dialling: address, over: transport), transport: transport)
+            security: Security(keyring, dialling: address, over: transport, isStore: isStore),
+            transport: transport)
         let relay = Relay()
         timer = Timer(on: loop) { _ in relay.channel?.expire() }
         relay.channel = self

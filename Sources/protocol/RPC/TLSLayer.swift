@@ -15,10 +15,11 @@ package struct Security {
     /// For a client of `address`. Nil for a unix socket, where the kernel identifies the peer.
     package init?(
         _ keyring: Keyring?, dialling address: Address,
-        over transport: any Transport = DirectTransport()
+        over transport: any Transport = DirectTransport(), isStore: Bool = false
     ) {
         guard let keyring, case .host(let host, _) = address else { return nil }
-        self.init(keyring, expecting: transport.expectedPeer(at: host))
+        let identity = transport.expectedPeer(at: host)
+        self.init(keyring, expecting: isStore ? .store(identity) : identity)
     }
 }
 

@@ -20,11 +20,11 @@ package struct Admission: Equatable, Sendable {
 
     /// The names and addresses that are in use.
     package struct Cluster: Equatable, Sendable {
-        /// Of the listed members, the store's members and all machines with other names.
+        /// Of the store's members and all machines with other names.
         package var names: [String]
-        /// Of the listed members and the store's members.
+        /// Of the store's members.
         package var memberAddresses: [String]
-        /// Of all machines with other names.
+        /// Of all machines with other names, and of the listed members, which may have left long ago.
         package var otherAddresses: [String]
 
         package init(names: [String], memberAddresses: [String], otherAddresses: [String]) {

@@ -134,9 +134,9 @@ final class Registrar {
         }
         let endpoints = members.flatMap { $0.clientAddresses + [$0.peerAddress] }
         return Admission.Cluster(
-            names: listed.compactMap(\.name) + members.map(\.name) + others.keys,
-            memberAddresses: listed.map(\.address) + endpoints.compactMap(Join.host),
-            otherAddresses: others.values.flatMap(\.addresses))
+            names: members.map(\.name) + others.keys,
+            memberAddresses: endpoints.compactMap(Join.host),
+            otherAddresses: listed.map(\.address) + others.values.flatMap(\.addresses))
     }
 
     /// Empty for a member, which has signed its own.
