@@ -82,11 +82,24 @@ import Wire
             retirement.next(view, members: []) == .wait("other machines to copy its pushed images"))
     }
 
+    @Test func aMachineStaysWhileDataIsOnItsWayThere() {
+        var (retirement, view) = emptied()
+        var move = VolumeOperation()
+        (move.id, move.kind, move.phase, move.target) = (1, .move, .copying, "m1")
+        move.data = view.volumeGroups.first?.data
+        view.volumeTransfers.apply(move.key, move.encoded)
+        #expect("\(retirement.next(view, members: []))".contains("on the way"))
+    }
+
     @Test func aLiveMemberStaysWhileAnotherIsDown() {
         var (retirement, view) = emptied()
         view.store = StoreReport([.init(id: 3, name: "m3", response: .unreachable("refused"))])
         let all = members("m1", "m2", "m3", "m4")
-        #expect("\(retirement.next(view, members: all))".contains("which is down"))
+        let fresh = Retirement(of: "m1", view, isForced: false, mayPromote: false)
+        for retirement in [fresh, retirement] {
+            #expect("\(retirement.next(view, members: all))".contains("is down"))
+        }
+        #expect(retirement.next(view, members: members("m2", "m3", "m4")) == .stop)
         #expect(emptied(isForced: true).0.next(view, members: all) == .removeMember)
     }
 

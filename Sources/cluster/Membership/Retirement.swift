@@ -57,6 +57,10 @@ package struct Retirement: Sendable {
     package func next(_ view: ClusterView, members: [MemberInfo]) -> Step {
         let isOnline = view.machines[machine] != nil
         if isOnline, isDead { return .refuse("it is online again. Run this command again") }
+        if isOnline, let other = downMember(view, members) {
+            return .refuse(
+                "the member '\(other)' is down. Start it or retire it, and run this command again")
+        }
         if let step = isOnline ? emptying(view) : salvaging(view) { return step }
         if !isForced, let reason = MachineVolumes(on: machine, view).refusal {
             return .refuse("\(reason), or add --force")
@@ -76,6 +80,11 @@ package struct Retirement: Sendable {
         guard view.isEmptying(machine) else { return .refuse("its drain was called off") }
         let left = MachineVolumes(on: machine, view).pending + view.toMove(from: machine)
         if let first = left.first { return .wait("the drain: \(first)") }
+        // A move that chose the machine before its drain ends there, and the drain then takes the data on.
+        let arriving = view.volumeTransfers.operations.first {
+            $0.target == machine && $0.kind != .replicate && !$0.isOver
+        }
+        if let arriving { return .wait("\(arriving.contents.names), on the way to '\(machine)'") }
         if hasOnlyCopyOfImage(view) { return .wait("other machines to copy its pushed images") }
         guard isForced || soleDomains.isEmpty else {
             return .refuse(
@@ -159,14 +168,16 @@ package struct Retirement: Sendable {
         guard !membership.members.isEmpty else {
             return .refuse("it is the only member, and no worker can take its place")
         }
-        guard !isForced, let other = unreachableMember(view) else { return .removeMember }
-        return .wait("the member '\(other)', which is down. If it is lost, retire it first")
+        return .removeMember
     }
 
-    private func unreachableMember(_ view: ClusterView) -> String? {
-        view.store?.members.first { member in
+    /// Another voter that does not respond, while the machine still votes.
+    private func downMember(_ view: ClusterView, _ members: [MemberInfo]) -> String? {
+        guard !isForced, members.contains(where: { $0.name == machine }) else { return nil }
+        return view.store?.members.first { member in
             guard case .unreachable = member.response else { return false }
             return member.name != machine && !member.isLearner
+                && members.contains { $0.id == member.id }
         }?.name
     }
 }
