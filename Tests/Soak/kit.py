@@ -65,7 +65,7 @@ def test_another_system_builds_it_in_a_container():
     toolchain = info["paths"]["runtimeResourcePath"].removesuffix("/lib/swift")
     settings = {
         "CONTAINERS_CONF": f'[containers]\nvolumes = ["{toolchain}:{toolchain}:ro"]\n'
-        'cgroups = "disabled"\ndefault_ulimits = []\n'
+        'default_ulimits = []\n'
         '[engine]\nevents_logger = "none"\ncgroup_manager = "cgroupfs"\n',
         "CONTAINERS_STORAGE_CONF": f'[storage]\ndriver = "vfs"\n'
         f'graphroot = "{FOLDER}/graph"\nrunroot = "{FOLDER}/run"\n',
