@@ -4,6 +4,7 @@ internal import CloudConfig
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import EventLoop
 internal import Join
 internal import Provisioner
 internal import Records
@@ -112,10 +113,31 @@ package struct MachineResetVerb: Verb {
         }
         channel.close()
         _ = try session.deleteRecords(of: machine, view, onlyIfOffline: false)
+        try deleteLateRecords(of: machine, view, session)
         session.print(
             .array([.string(machine)]),
             or: Rendering.escapedLines([
                 "'\(machine)' was removed from the cluster, and resets and reboots"
             ]))
+    }
+
+    /// Its daemons write some records again before they stop, which would keep it in the list.
+    private func deleteLateRecords(
+        of machine: String, _ view: ClusterView, _ session: CommandContext
+    )
+        throws(CommandError)
+    {
+        let (what, deadline) = ("look up '\(machine)'", session.loop.now + Limits.changePickup)
+        // It has an identity again when it is joining anew.
+        while session.loop.now < deadline,
+            (try? session.readKey(Identity.key(of: machine), what)) == nil
+        {
+            if try session.readKey(SystemKeys.machines + machine.utf8, what) == nil {
+                _ = try session.deleteRecords(
+                    of: machine, view, onlyIfOffline: true, keepsIdentity: true)
+                return
+            }
+            _ = session.loop.run(for: .milliseconds(250)) { false }
+        }
     }
 }
