@@ -167,6 +167,8 @@ def test_a_second_founding_takes_an_order_and_is_told_apart():
     until("it waits", lambda: "--new-cluster" in join_status("n1"))
     reboot("n1", "martlet", "machine", "reset", "--local", "--new-cluster", "--yes")
     until("it has founded", lambda: "joined as member" in join_status("n1"))
+    # The removal has taken n1 out of this config file, but not out of another operator's.
+    use(1, 3)
     until("the CLI refuses", lambda: "two clusters" in martlet("unit", "list", code=None).stderr)
     use(1)
     assert "founded separately" in martlet("store", "put", "key", "value", code=1).stderr
