@@ -39,6 +39,13 @@ import Wire
         #expect(!plan.isResumed)
     }
 
+    @Test func aMemberThatFailedBeforeItReportedItsKeyIsAbsent() {
+        var (plan, last) = (RotationPlan(newKey: 2), status([[2], [2]], record))
+        _ = plan.next(status([[1], [1]]))
+        last.members.append(member("m3", [], isUp: false))
+        #expect(plan.next(last) == .done(record, absent: ["m3"]))
+    }
+
     @Test func aKeyIsNotActivatedWithoutAMajority() {
         var plan = RotationPlan(newKey: 2)
         #expect(

@@ -37,8 +37,9 @@ package struct RotationPlan: Equatable, Sendable {
         target = wanted
         guard let record, record.active == wanted else { return distribute(record, status.members) }
         if let work = RotationPlan.remainingWork(record, status) { return .wait(work) }
+        // A member may have received an old key after its last report.
         let absent = status.members.filter {
-            !$0.reachable && (!$0.reported || $0.holds(anyOf: record.replaced))
+            !$0.reachable && (!$0.holds(anyOf: [record.active]) || $0.holds(anyOf: record.replaced))
         }
         return .done(record, absent: absent.map(\.name))
     }
