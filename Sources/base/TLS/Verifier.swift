@@ -33,9 +33,10 @@ extension ExpectedPeer {
                 ? nil : .nameMismatch(expected: "a member", found: certificate.holder)
         case .user: certificate.commonName == nil ? .noCommonName : nil
         case .store(let identity):
-            certificate.workerName == nil
-                ? identity.rejection(to: certificate)
-                : .nameMismatch(expected: "a member", found: certificate.holder)
+            identity.rejection(to: certificate)
+                ?? certificate.workerName.map { _ in
+                    .nameMismatch(expected: "a member", found: certificate.holder)
+                }
         }
     }
 
