@@ -1,6 +1,7 @@
 """A cluster of one grows to three, and all three are replaced by machines on another network, under load.
 
-The machines run the image, and are reached over SSH. The tests run in order. The soak uses the sample application.
+The machines run the image, and are reached over SSH. The tests run in order. The check replaces only the first
+machine. The slow tests need MARTLET_SOAK=1, which also chooses the sample application.
 """
 
 import json
@@ -23,14 +24,15 @@ from volume_copies import home
 
 SITE = SHOP if IS_SOAK else Site(ROOT / "Tests/Rig/book", "serve", "Hello from the book")
 VOLUME = "shop_pgdata" if IS_SOAK else "book_rows"
+SPARES = ["n4", "n5", "n6"] if IS_SOAK else ["n4"]
 CONFIGS = [FOLDER / ".config/martlet/config", FOLDER / "cluster/config"]
 ADDRESSES = {f"n{number}": f"10.99.0.{number}" for number in (1, 2, 3)}
 
 
 def setup():
     SITE.prepare()
-    ssh_hosts.boot(6)
-    ADDRESSES.update({name: ssh_hosts.move(name, "10.98.0") for name in ("n4", "n5", "n6")})
+    ssh_hosts.boot(3 + len(SPARES))
+    ADDRESSES.update({name: ssh_hosts.move(name, "10.98.0") for name in SPARES})
 
 
 def host(name):
@@ -149,16 +151,29 @@ def test_a_promoted_worker_stays_a_member():
     until("all work", lambda: query("health")["health"] != "error")
 
 
+def replace(old, new):
+    assert f"'{old}' has left" in operator("machine", "replace", old, host(new), "--yes").stdout
+    assert not sh(old, "podman ps --quiet") and "was removed" in sh(old, "martlet provision status || :")
+
+
 @needs(test_it_grows_to_three_members)
-def test_all_three_are_replaced():
+def test_the_first_machine_is_replaced():
     began = time.monotonic()
     interrupt(["machine", "replace", "n1", host("n4"), "--yes"], at="is draining")
-    for old, new in (("n1", "n4"), ("n2", "n5"), ("n3", "n6")):
-        assert f"'{old}' has left" in operator("machine", "replace", old, host(new), "--yes").stdout
-        assert not sh(old, "podman ps --quiet") and "was removed" in sh(old, "martlet provision status || :")
-    expect(["n4", "n5", "n6"])
+    replace("n1", "n4")
+    expect(["n2", "n3", "n4"])
     operator("machine", "replace", "n1", host("n4"), "--yes")
-    verify("replacing all machines", began)
+    verify("replacing the first machine", began)
+
+
+@slow
+@needs(test_the_first_machine_is_replaced)
+def test_all_three_are_replaced():
+    began = time.monotonic()
+    replace("n2", "n5")
+    replace("n3", "n6")
+    expect(SPARES)
+    verify("replacing the other two", began)
 
 
 @slow

@@ -86,7 +86,7 @@ def test_the_timer_takes_a_backup_that_the_directory_opens():
         node(member, "systemctl", "stop", "martlet-backup.timer")
         await_backup_units(member)
         assert show(member, "martlet-backup.service", "ActiveState") == "inactive"
-    assert "not verified" in operator("backup", "get", name, "--output", "/run/scheduled.backup").stdout
+    assert "it is intact" in operator("backup", "get", name, "--output", "/run/scheduled.backup").stdout
     done = operator("store", "restore", "/run/scheduled.backup", "--data-dir", "/var/tmp/restored", "--json",
                     "--config", f"{FOLDER}/config")
     assert [json.loads(done.stdout)[field] for field in ("secrets", "secrets_without_key")] == [1, 0], done.stdout
