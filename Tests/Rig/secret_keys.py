@@ -86,6 +86,10 @@ def test_the_timer_takes_a_backup_that_the_directory_opens():
         node(member, "systemctl", "stop", "martlet-backup.timer")
         await_backup_units(member)
         assert show(member, "martlet-backup.service", "ActiveState") == "inactive"
+    # Without the file that names the cluster's folder, the same credentials lead to no CA key.
+    node("n3", *OPERATOR, "sh", "-ec", "cp -a ~/.config/martlet /run/elsewhere; rm /run/elsewhere/config.folder")
+    assert "not verified" in operator("backup", "get", name, "--output", "/run/unverified.backup",
+                                      "--config", "/run/elsewhere/config").stdout
     assert "it is intact" in operator("backup", "get", name, "--output", "/run/scheduled.backup").stdout
     done = operator("store", "restore", "/run/scheduled.backup", "--data-dir", "/var/tmp/restored", "--json",
                     "--config", f"{FOLDER}/config")
