@@ -23,16 +23,17 @@ package struct RoleOrders {
     ///
     /// The lock is held from that check until the machine is gone. Otherwise, two machines that retire
     /// at once could each count on the other's copy of an image.
-    package func retire(
-        _ machine: String, if isReady: () throws(CommandError) -> Bool,
-        until isGone: () throws(CommandError) -> Bool
-    ) throws(CommandError) -> Bool {
+    package func retire(_ machine: String, if isReady: () throws(CommandError) -> Bool)
+        throws(CommandError) -> Bool
+    {
         try awaitEarlierRequest(to: machine)
         guard let channel = try? ChangeChannel(session, locks: true) else { return false }
         defer { channel.close() }
         guard try isReady() else { return false }
         try send(.retire, nil, to: machine, over: channel, "stop '\(machine)'")
-        try channel.hold(for: Limits.retirementHold, until: isGone)
+        try channel.hold(for: Limits.retirementHold) { () throws(CommandError) in
+            try session.readKey(SystemKeys.machines + machine.utf8, "look up '\(machine)'") == nil
+        }
         return true
     }
 

@@ -101,11 +101,9 @@ struct RetirementRun {
             session.note("removing '\(machine)' from the store's members")
             try session.remove(member, with: folder)
         case .stop:
-            let isTold = try RoleOrders(session).retire(
-                machine, if: { () throws(CommandError) in try nextStep() == .stop },
-                until: { () throws(CommandError) in
-                    try ClusterWait(session).working().view.machines[machine] == nil
-                })
+            let isTold = try RoleOrders(session).retire(machine) { () throws(CommandError) in
+                try nextStep() == .stop
+            }
             if !isTold { return "another command that is changing machines" }
         case .forget:
             // A recovery drops lost members without a removal.
