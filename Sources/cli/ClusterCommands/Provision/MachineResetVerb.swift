@@ -128,7 +128,7 @@ package struct MachineResetVerb: Verb {
         throws(CommandError)
     {
         let (what, deadline) = ("look up '\(machine)'", session.loop.now + Limits.changePickup)
-        // It has an identity again when it is joining anew.
+        // A machine that is joining again has a new identity.
         while session.loop.now < deadline,
             (try? session.readKey(Identity.key(of: machine), what)) == nil
         {

@@ -97,7 +97,7 @@ package struct MachineReplaceVerb: Verb {
         try growth.plan(
             replacing: run?.retirement, isAgreed: yes, more: run.map { [$0.question()] } ?? [])
         if run?.retirement.isDead == true { try run?.run(limit: survey.limit) }
-        // The old machine may fail meanwhile, which no wait would mend.
+        // The old machine may fail meanwhile, which waiting would not fix.
         try growth.install(earlier: nil)
         if run?.retirement.isDead == false {
             for line in growth.machines.dnsRecords { cluster.terminal.printError(line) }

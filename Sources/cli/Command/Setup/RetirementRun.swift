@@ -127,7 +127,7 @@ struct RetirementRun {
         do throws(CommandError) {
             try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
         } catch {
-            // The machine may have failed meanwhile, which more room would not mend.
+            // The machine may have failed meanwhile, which adding a machine would not fix.
             if let step = try? nextStep(), case .refuse = step { _ = try perform(step) }
             throw .failed(
                 "\(error.message)\nAdd a machine, or change what cannot move, and run the same command "
