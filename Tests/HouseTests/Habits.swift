@@ -190,7 +190,8 @@ enum ServiceRule {
 enum TopLevelRule {
     static let permitted: Set = [
         "Package.swift", "Sources", "Tests", "proto", "services", "compose", "docs", "README.md",
-        "LICENSE", "CHANGELOG.md", ".ci", ".github", ".gitignore", ".swift-format", ".git",
+        "LICENSE", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", ".ci", ".github", ".gitignore",
+        ".swift-format", ".git",
     ]
 
     static func violations(_ names: [String], ignored: Set<String>) -> [String] {

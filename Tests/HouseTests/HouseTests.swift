@@ -81,7 +81,7 @@ import Testing
     @Test func noFileNamesTheBuildMachine() {
         let all = Tree.files(
             "Package.swift", "Sources", "Tests", "proto", "services", "compose", ".ci", "README.md",
-            "CHANGELOG.md", ".gitignore", "docs")
+            "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", ".gitignore", "docs")
         expectNone(WordRule.violations(all))
     }
 
