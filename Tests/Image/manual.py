@@ -1,25 +1,20 @@
 """manual.py DEB ROOT: runs the commands of the manual's setup pages on nodes of a Debian tree.
 
-The line before each fenced block is a marker; only a `text` block needs none:
-
-    <!-- test: NAME on NODE -->     an `sh` block is run there, and an `ini` block is saved there as NAME
-    <!-- not tested: REASON -->
-
-tour.py runs the blocks for the node `up`, which stands for the host of compose/up. The tests below run each
-page's other blocks in order and check their effects.
+Tests/Python/manual_pages.py describes the pages' markers. A script is run on its node, and a file is saved there
+under the block's name. The tests below run each page's blocks in order and check their effects.
 """
 
-import dataclasses
 import json
 import pathlib
 import re
 import sys
 
 from commands import ROOT, run, run_tests, until
+from manual_pages import Pending, missing_lines, parse
 
 RIG = ROOT / "compose" / "rig"
 BY_HAND = "cluster-by-hand"
-PAGES = ["install", "getting-started", "cluster", BY_HAND, "security"]
+SECURITY = "reference/security"
 # In the order of their addresses. The first three get their names from the cloud-config.
 NODES = {"m1": "n1", "m2": "n2", "m3": "n3", "w1": "w1", "m4": "m4", "admin": "admin"}
 MEMBERS = ["m1", "m2", "m3"]
@@ -28,39 +23,7 @@ MACHINES = [*MEMBERS, "w1"]
 REPLACEMENTS = {"10.0.0.": "10.99.0.", "apt-get install": "dpkg --install"}
 BLOCK_SECONDS = "120"
 
-
-@dataclasses.dataclass
-class Block:
-    name: str
-    place: str
-    language: str
-    text: str
-
-
-def parse(page, text):
-    """The blocks to test, in order."""
-    blocks = []
-    lines = enumerate(text.splitlines(), 1)
-    previous = ""
-    for number, line in lines:
-        if fence := re.match(r"\s*(```+|~~~+)\s*(\w*)", line):
-            body = ""
-            for _, inner in lines:
-                if inner.strip() == fence[1]:
-                    break
-                body += inner + "\n"
-            if marker := re.fullmatch(r"<!-- test: (\S+) on (\S+) -->", previous):
-                assert fence[2] in ("sh", "ini", "yaml"), f"{page}:{number}: a '{fence[2]}' block cannot be tested"
-                assert marker[2] in (*NODES, "all", "host", "up"), f"{page}:{number}: unknown node '{marker[2]}'"
-                blocks.append(Block(marker[1], marker[2], fence[2], body))
-            else:
-                is_excused = fence[2] == "text" or re.fullmatch(r"<!-- not tested: .+ -->", previous)
-                assert is_excused, f"{page}:{number}: the block has no marker; see Tests/Image/manual.py"
-        previous = line
-    return blocks
-
-
-pending = {}
+pending = Pending(*NODES, "all", "host")
 
 
 def shell(name, script, **options):
@@ -78,18 +41,22 @@ def output(name, script):
 
 def step(page, name):
     """Runs the page's next block, which must be `name`, and returns its output. A block that fails stays next."""
-    assert pending[page] and pending[page][0].name == name, f"the next block of {page}.md is not '{name}'"
-    block = pending[page][0]
-    text = block.text
-    for example, real in REPLACEMENTS.items():
-        text = text.replace(example, real)
-    if block.place == "host":
-        printed = run("bash", "-euc", f'cd "$0"\n{text}', ROOT).stdout
-    elif block.language == "ini":
-        printed = shell(block.place, f"cat >{name}", stdin=text).stdout
-    else:
-        printed = "".join(shell(node, text).stdout for node in (NODES if block.place == "all" else [block.place]))
-    pending[page].pop(0)
+    block = pending.peek(page, name)
+
+    def enter(_, command):
+        text = command.line
+        for example, real in REPLACEMENTS.items():
+            text = text.replace(example, real)
+        if block.place == "host":
+            return run("bash", "-euc", f'cd "$0"\n{text}', ROOT).stdout
+        if block.language == "ini":
+            return shell(block.place, f"cat >{name}", stdin=text).stdout
+        runs = [shell(node, text) for node in (NODES if block.place == "all" else [block.place])]
+        printed = "".join((done.stderr if command.shown else "") + done.stdout for done in runs)
+        return printed.replace("10.99.0.", "10.0.0.")
+
+    printed = "".join(block.run(enter))
+    pending.take(page, name)
     return printed
 
 
@@ -142,12 +109,18 @@ def address(name):
 
 
 def test_a_block_without_a_marker_is_refused(package):
-    for text in ("```sh\ntrue\n```", "```\ntrue\n```", "<!-- test: a on w1 -->\n\n  ```bash\n  true\n  ```"):
+    for text in ("```sh\ntrue\n```", "```\ntrue\n```", "<!-- test: a on w1 -->\n\n  ```bash\n  true\n  ```", "```text\n$ true\n```"):
         try:
             parse("example", text)
         except AssertionError:
             continue
         raise AssertionError(f"accepted {text!r}")
+
+
+def test_shown_output_must_be_real(package):
+    output = "NAME  SIZE     AGE\ndb    41.2 MiB  1m 5s\nweb   has failed on 'n1'\n"
+    assert missing_lines(["NAME SIZE AGE", "db 900 B 7s", "…", "web has failed …"], output) == []
+    assert missing_lines(["NAME SIZE", "web has started …", "db"], output) == ["NAME SIZE", "web has started …", "db"]
 
 
 def test_the_package_is_built_and_installed(package):
@@ -159,28 +132,26 @@ def test_the_package_is_built_and_installed(package):
 
 
 def test_one_machine_stores_a_key_and_runs_a_service(package):
-    page = "getting-started"
-    step(page, "start")
-    assert step(page, "key").splitlines()[-1] == "hello"
-    step(page, "hello@.service")
-    step(page, "unit")
+    step("install", "start")
+    assert step("store", "key").splitlines()[-1] == "hello"
+    until("discovery answers", lambda: succeeds("w1", "curl -fs http://127.0.0.1:4001/v2/keys/"))
+    assert step("store", "http").splitlines()[-1] == "blue"
+    step("units", "hello@.service")
+    step("units", "unit")
     until("both instances are healthy", lambda: healthy_instances("w1", "hello") == 2)
-    step(page, "dns")
     until("the name resolves", lambda: addresses("w1", "hello") == {address("w1")})
-    assert step(page, "connect").splitlines()[-1] == "version 1"
+    assert step("units", "connect").splitlines()[-1] == "version 1"
     until("the journal has the port", lambda: "8001" in output("w1", "journalctl -o cat -u hello@1.service"))
-    assert "8001" in step(page, "logs")
+    assert "8001" in step("units", "logs")
 
 
 def test_the_service_is_updated_and_removed(package):
-    page = "getting-started"
     assert greetings() == ["version 1"] * 2
-    step(page, "update")
+    step("units", "update")
     until("both instances are new", lambda: greetings() == ["version 2"] * 2)
-    step(page, "destroy")
+    step("units", "destroy")
     until("the instances are gone", lambda: not succeeds("w1", "pgrep -f '^/usr/bin/systemd-socket-activate'"))
-    assert output("w1", "martlet store get greeting") == ""
-    step(page, "stop")
+    step("install", "stop")
     assert not succeeds("w1", "pgrep ^martlet")
     assert not succeeds("w1", "grep 127.0.0.1 /etc/resolv.conf")
 
@@ -191,6 +162,7 @@ def test_three_members_and_a_worker_join(package):
     await_cluster(MEMBERS, MACHINES)
     step(BY_HAND, "resolvers")
     step(BY_HAND, "verify")
+    shell("w1", "martlet provision status")
     for name in MACHINES:
         assert output(name, "uname -n") == f"{name}\n"
         assert succeeds(name, "systemctl is-enabled martlet.target")
@@ -216,12 +188,12 @@ def test_a_service_is_deployed_and_reached_from_every_machine(package):
 
 
 def test_a_user_has_only_its_role(package):
-    step("security", "user")
+    step(SECURITY, "user")
     as_app = "--cert cluster/pki/client-app.crt --key cluster/pki/client-app.key"
     assert output("admin", f"martlet store get app/colour {as_app}") == "blue\n"
     assert shell("admin", f"martlet store put app/colour red {as_app}", check=False).returncode == 1
-    assert "db-password" in step("security", "secret")
-    step("security", "save-key")
+    assert "db-password" in step(SECURITY, "secret")
+    step(SECURITY, "save-key")
     assert output("admin", "stat -c %a secrets.key") == "600\n"
 
 
@@ -233,12 +205,12 @@ def test_machines_are_added_and_removed(package):
     await_cluster(MEMBERS, MACHINES)
     step(BY_HAND, "remove-worker")
     await_cluster(MEMBERS, MEMBERS)
-    until("the worker's user is gone", lambda: "worker:w1" not in shell("admin", "martlet store user list").stdout)
+    until("the worker's user is gone", lambda: "worker:w1" not in shell("admin", "martlet user list").stdout)
     await_web(MEMBERS)
 
 
 def test_a_member_that_lost_its_disk_is_replaced(package):
-    assert pending[BY_HAND][0].name == "replace"
+    pending.peek(BY_HAND, "replace")
     shell("m3", "systemctl disable martlet.target")
     run(RIG, "crash", NODES["m3"])
     run(RIG, "start", NODES["m3"])
@@ -251,7 +223,7 @@ def test_a_member_that_lost_its_disk_is_replaced(package):
 
 
 def test_every_block_was_run(package):
-    assert [f"{page}: {block.name}" for page, blocks in pending.items() for block in blocks] == []
+    assert pending.names() == []
 
 
 def start_nodes(root):
@@ -270,9 +242,6 @@ def start_nodes(root):
 
 
 def main(package, root):
-    for page in PAGES:
-        blocks = parse(f"docs/{page}.md", (ROOT / "docs" / f"{page}.md").read_text())
-        pending[page] = [block for block in blocks if block.place != "up"]
     run(RIG, "down")
     try:
         start_nodes(root)

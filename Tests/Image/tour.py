@@ -1,7 +1,7 @@
-"""tour.py OUTPUT: runs the README's tour and the Compose part of Getting started against a running compose/up.
+"""tour.py OUTPUT: runs the README's tour and the first guide against a running compose/up.
 
-OUTPUT is a file with what compose/up has printed. The pages have the markers of manual.py, and each line of a
-block is one command. The tests run in order, and the last ones restart compose/up.
+OUTPUT is a file with what compose/up has printed. Tests/Python/manual_pages.py describes the pages' markers.
+The tests run in order, and the last ones restart compose/up.
 """
 
 import json
@@ -13,19 +13,12 @@ import sys
 import tempfile
 
 from commands import ROOT, run, run_tests, until
-from manual import parse
+from manual_pages import Pending
 
-README = "README.md"
-GETTING_STARTED = "docs/getting-started.md"
+README = "README"
+GETTING_STARTED = "getting-started"
 # The first `prepare` downloads packages.
 LINE_SECONDS = 900
-
-
-def blocks_of(page):
-    text = (ROOT / page).read_text()
-    if page == README:
-        text = re.search(r"^## A short tour$.*?^## ", text, re.DOTALL | re.MULTILINE)[0]
-    return [block for block in parse(page, text) if block.place == "up"]
 
 
 class Terminal:
@@ -34,7 +27,7 @@ class Terminal:
     def __init__(self, printed, scratch):
         self.printed = [line.strip() for line in printed.splitlines()]
         self.exports = "\n".join(line for line in self.printed if line.startswith("export "))
-        self.pending = {page: blocks_of(page) for page in (README, GETTING_STARTED)}
+        self.pending = Pending("up")
         self.directory_file = scratch / "directory"
         self.return_to_repository()
         # The pages' URLs must also work on a host where another program has port 443.
@@ -69,47 +62,35 @@ class Terminal:
         """Enters the line that compose/up has suggested."""
         return self.enter(next(line for line in self.printed if line.startswith(start)), **options)
 
-    def take(self, page, name):
-        """The lines of the page's next block."""
-        block = self.pending[page].pop(0)
-        assert block.name == name, f"the next block of {page} is '{block.name}'"
-        return block.text.splitlines()
-
     def step(self, page, name, failing=None):
         """Runs a block, and returns each line's output. The line with the index `failing` must fail."""
-        return [self.enter(line, int(index == failing)) for index, line in enumerate(self.take(page, name))]
+        return self.pending.take(page, name).run(lambda index, command: self.enter(command.line, int(index == failing)))
 
     def query(self, command):
         return json.loads(self.enter(f"martlet {command} --json 2>/dev/null"))
 
 
-def test_the_readme_quotes_the_compose_file(terminal):
-    remaining = iter((ROOT / "Tests/Application/compose.yaml").read_text().splitlines())
-    assert [line for line in terminal.take(README, "compose.yaml") if line not in remaining] == []
-
-
-def test_the_readme_leads_to_a_site_a_change_and_a_rollback(terminal):
-    _, _, up, site, ps, logs, _, _, _, broken, last_site, down = terminal.step(README, "compose", failing=9)
+def test_the_readme_leads_to_a_site_and_a_rollback(terminal):
+    _, up, site, _, broken, last_site, health = terminal.step(README, "tour", failing=4)
     assert "https://shop.localhost/" in up
     assert "Hello from the shop" in site
-    assert re.search(r"web .*3/3", ps)
-    assert "ready to accept connections" in logs
     assert "No module named 'jsno'" in broken
-    assert "Welcome to the shop" in last_site
-    assert "shop_pgdata" in down
-
-
-def test_the_readme_runs_a_unit_and_stores_a_key(terminal):
-    _, _, why, _, _, key, etcd, health, events, dashboard = terminal.step(README, "units")
-    assert "n1" in why
-    assert key == "hello\n"
-    assert '"value":"hello"' in etcd
+    assert "Hello from the shop" in last_site
     assert "no problems" in health
-    assert "hello.service" in events
-    assert "http://127.0.0.1:" in dashboard
+    assert "shop_pgdata" in terminal.enter("martlet compose down")
+
+
+def test_a_unit_a_key_and_the_dashboard_work(terminal):
+    terminal.enter("printf '[Service]\\nExecStart=sleep infinity\\n' >hello.service; martlet unit start hello.service")
+    assert "n1" in terminal.enter("martlet unit why hello.service")
+    terminal.enter("martlet unit remove hello.service --yes")
+    assert "hello.service" in terminal.enter("martlet events")
+    assert '"value":"hello"' in terminal.enter("curl http://127.0.0.1:4001/v2/keys/greeting -XPUT -d value=hello")
+    assert "http://127.0.0.1:" in terminal.enter("martlet dashboard")
 
 
 def test_getting_started_deploys_the_project(terminal):
+    terminal.enter("martlet compose down --volumes --yes && cp ../../Tests/Application/images/web/server.py images/web")
     terminal.return_to_repository()
     terminal.step(GETTING_STARTED, "deploy")
     site, row = terminal.step(GETTING_STARTED, "visit")
@@ -148,7 +129,7 @@ def test_volumes_and_images_outlive_compose_down(terminal):
 def test_getting_started_removes_the_project(terminal):
     terminal.step(GETTING_STARTED, "remove")
     assert terminal.query("volume list") == []
-    assert terminal.pending == {README: [], GETTING_STARTED: []}
+    assert terminal.pending.names() == []
 
 
 def test_the_container_that_compose_up_suggests_answers(terminal):

@@ -19,7 +19,7 @@ CLI = b"""\
 
 def recipe():
     """The manual's cloud-config, with the registries of this test."""
-    manual = (ROOT / "docs" / "containers.md").read_text()
+    manual = (ROOT / "docs/reference/containers.md").read_text()
     [text] = [block for block in re.findall(r"```yaml\n(.*?)```", manual, re.S) if "password-command" in block]
     text = re.sub(r"host: \S+", f'host: "{GUARDED}"\n      insecure: true', text)
     return text.replace("amazon/aws-cli", f"{REGISTRY}/aws-cli:1") + f'    - {{host: "{REGISTRY}", insecure: true}}\n'

@@ -8,7 +8,7 @@ from nodes import rig, until
 from releases import FOLDER, martlet, query, sh
 
 VOLUMES = "/var/lib/containers/storage/volumes"
-MANUAL = Path(__file__).resolve().parents[2] / "docs/volume-backups.md"
+MANUAL = Path(__file__).resolve().parents[2] / "docs/reference/backups.md"
 
 
 def rows(name, state=None):

@@ -1,0 +1,331 @@
+"""Follows the guides' blocks `on cluster`, with the sample application on machines that run the image.
+
+The tests run in order. Each checks the effects of one guide; manual_pages.py compares the output that it shows.
+"""
+
+import concurrent.futures
+import json
+import os
+import subprocess
+import sys
+
+import acme
+import bucket
+import ssh_hosts
+import terminal
+from compose_site import FILE, PROJECT, SHOP, compose
+from image_archives import archive
+from image_nodes import add, main, rig, until
+from manual_pages import Pending
+from nodes import ROOT
+from releases import FOLDER, MARTLET, bundle, martlet, problem_kinds, query, sh
+from volume_copies import home, next_standby, states
+
+VOLUME = "shop_pgdata"
+HOOKS = FOLDER / "hooks.jsonl"
+REAL_NAMES = {
+    "203.0.113.": "10.99.0.",
+    "https://chat.example.org": f"http://{acme.BRIDGE}:8101",
+    "https://monitor.example.org": f"http://{acme.BRIDGE}:8102",
+    "/home/you": str(FOLDER),
+}
+DEPLOYMENT = """\
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: hello}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: hello}}
+  template:
+    metadata: {labels: {app: hello}}
+    spec: {containers: [{name: hello, image: "hello:1"}]}
+"""
+pending = Pending("cluster")
+
+
+def step(page, name, failing=None):
+    return terminal.run_block(pending.take(page, name), FOLDER, PROJECT, REAL_NAMES, failing)
+
+
+def save(page, name):
+    (PROJECT / name).write_text(pending.take(page, name).text)
+    return PROJECT / name
+
+
+def add_to_project(page, name):
+    """Merges a part of a Compose file into the project, as the reader would by hand."""
+    os.environ["COMPOSE_FILE"] += f":{save(page, name).rename(PROJECT / f'{page}-{name}')}"
+
+
+def validate(page, name):
+    assert query("provision", "validate", save(page, name)) == {"valid": True, "messages": []}
+
+
+def up():
+    martlet("compose", "up")
+
+
+def site(path, *options, at="10.99.0.2", host="shop.example.org"):
+    return acme.curl(f"https://{host}{path}", at, "--fail", *options).stdout
+
+
+def rows(at="10.99.0.2"):
+    return json.loads(until("the rows are read", lambda: site("/rows", at=at)))
+
+
+def add_row(name):
+    until("the row is added", lambda: site(f"/rows/{name}", "-X", "POST") or name in rows())
+
+
+def replicas():
+    return next(row for row in query("compose", "ps")["services"] if row["service"] == "web")
+
+
+def await_health():
+    martlet("health", "--wait", "--timeout", "10m")
+
+
+def machines():
+    return sorted(row["machine"] for row in query("machine", "list"))
+
+
+def setup():
+    SHOP.prepare()
+    # The guide adds the domain.
+    FILE.write_text(FILE.read_text().replace('    x-martlet:\n      domains: ["${DOMAIN:-shop.localhost}"]\n', ""))
+    os.environ.update(COMPOSE_FILE=str(FILE), PATH=f"{os.path.dirname(MARTLET)}:{os.environ['PATH']}")
+    ssh_hosts.boot(3)
+    ssh_hosts.operator("cluster", "create", *(f"core@10.99.0.{number}" for number in (1, 2, 3)), "--yes")
+    (FOLDER / "cluster").symlink_to("martlet-cluster")
+    acme.start("10.99.0.2")
+    os.environ["CURL_HOME"] = str(FOLDER)
+    (FOLDER / ".curlrc").write_text(f"connect-to = ::10.99.0.2:\ncacert = {acme.ROOT}\nno-progress-meter\n")
+
+
+def test_cluster():
+    add_to_project("cluster", "domain.yaml")
+    assert SHOP.greeting in step("cluster", "deploy")[-1]
+    add_row("first")
+
+
+def test_compose():
+    step("compose", "change")
+    assert "Welcome to" in site("/")
+    assert "No module named 'jsno'" in step("compose", "break", failing=1)[-1]
+    assert "Welcome to" in site("/")
+    subprocess.run(["sed", "-i", "s/^import jsno/import json/", PROJECT / SHOP.code], check=True)
+    add_to_project("compose", "replicas.yaml")
+    step("compose", "scale")
+    assert replicas()["healthy"] == 4
+    assert "migrating /var/lib/postgresql/data" in step("compose", "run")[0]
+    add_to_project("compose", "schedule.yaml")
+    add_to_project("compose", "secrets.yaml")
+    up()
+    step("compose", "job")
+    step("compose", "down")
+    assert not site("/")
+    up()
+    assert rows() == ["first"]
+
+
+def test_logs():
+    step("logs", "ps")
+    assert "ready to accept connections" in step("logs", "logs")[0]
+    step("logs", "exec")
+    assert (PROJECT / "PG_VERSION").read_text() == "17\n"
+    step("logs", "events")
+
+
+def test_ingress():
+    add_to_project("ingress", "domains.yaml")
+    step("ingress", "list")
+    assert "Welcome to" in site("/", host="www.example.org")
+    own = acme.self_signed(PROJECT / "own.pem", "DNS:*.example.net", days=365).read_text()
+    key, start, certificate = own.partition("-----BEGIN CERTIFICATE-----")
+    (PROJECT / "privkey.pem").write_text(key)
+    (PROJECT / "fullchain.pem").write_text(start + certificate)
+    step("ingress", "certificate")
+    assert "*.example.net" in martlet("ingress", "certificate", "list").stdout
+
+
+def test_data_and_health():
+    add_to_project("data", "volume.yaml")
+    if home(VOLUME) == "n3":
+        martlet("volume", "move", VOLUME, "n2")
+    until("its size is known", lambda: "not found" not in martlet("volume", "list").stdout)
+    step("data", "list")
+    step("data", "move")
+    assert home(VOLUME) == "n3" and rows() == ["first"]
+    add_to_project("data", "standby.yaml")
+    up()
+    next_standby(VOLUME)
+    step("data", "standby")
+    await_health()
+    step("monitoring", "healthy")
+    rig("crash", "n3")
+    until("the loss is noticed", lambda: {"machine-offline", "volume-lost"} <= (problem_kinds() or set()))
+    step("monitoring", "crashed", failing=0)
+    step("data", "promote")
+    assert home(VOLUME) != "n3" and rows() == ["first"]
+    rig("start", "n3")
+    until("the old copy is set aside", lambda: "diverged" in str(states(VOLUME)))
+    step("data", "prune")
+    until("the warning has ended", lambda: problem_kinds() == set(), 300)
+
+
+def test_network():
+    step("network", "services")
+    add_to_project("network", "ports.yaml")
+    assert "6379" in step("network", "firewall")[-1]
+    ping = "for n in 1 2 3; do timeout 5 bash -c \"exec 3<>/dev/tcp/10.99.0.$n/6379; echo PING >&3; head -n1 <&3\"; done"
+    assert "PONG" in rig("outside", "sh", "-c", ping, check=False).stdout
+    validate("network", "firewall-config.yaml")
+    step("network", "trace")
+
+
+def test_images_and_containers():
+    base, _ = archive("base", "1")
+    (PROJECT / "hello").mkdir()
+    (PROJECT / "hello/Containerfile").write_text(f'FROM oci-archive:{base}\nCMD ["httpd", "-f"]\n')
+    subprocess.run(["buildah", "build", "--quiet", "--tag", "hello:1", PROJECT / "hello"], check=True)
+    assert "hello:1" in step("images", "push")[-1]
+    validate("images", "registry-config.yaml")
+    step("containers", "run")
+    until("its name resolves", lambda: len(sh("n1", "getent ahostsv4 hello.service.martlet || :")) > 0)
+    assert "inside" in step("containers", "manage")[0]
+    (PROJECT / "hello@.container").write_text(step("containers", "file")[0])
+    martlet("unit", "start", PROJECT / "hello@.container")
+    martlet("unit", "remove", "hello", "--yes")
+
+
+def test_migrating():
+    (PROJECT / "deployment.yaml").write_text(DEPLOYMENT)
+    step("migrating", "kubernetes")
+    assert len(query("unit", "list", "hello@.service")) >= 2
+    martlet("unit", "remove", "hello", "--yes")
+
+
+def test_backup():
+    bucket.start()
+    step("backup", "target")
+    step("backup", "now")
+    add_to_project("backup", "schedule.yaml")
+    up()
+    martlet("volume", "backup", VOLUME)
+
+
+def test_restore():
+    add_row("after-the-backup")
+    compose("exec", "-T", "db", "rm", "/var/lib/postgresql/dump.sql")
+    step("restore", "list")
+    step("restore", "file")
+    assert "first" in compose("exec", "-T", "db", "cat", "/var/lib/postgresql/dump.sql").stdout
+    assert "after-the-backup" in rows()
+    step("restore", "volume")
+    assert rows() == ["first"]
+    until("the old copy is set aside", lambda: "diverged" in str(states(VOLUME)))
+    step("restore", "prune")
+
+
+def test_monitoring():
+    for port in (8101, 8102):
+        rig("spawn", sys.executable, str(ROOT / "Tests/Rig/webhook_receiver.py"), acme.BRIDGE, str(port), str(HOOKS))
+        until("it listens", lambda url=f"http://{acme.BRIDGE}:{port}": not acme.outside_curl("-I", url).returncode)
+    await_health()
+    step("monitoring", "webhook")
+    step("monitoring", "heartbeat")
+    assert HOOKS.exists() and HOOKS.with_suffix(".jsonl.heartbeat").exists()
+
+
+def test_users():
+    def as_ci(*words, code=0):
+        credential = (FOLDER / "ci.credential").read_text().strip()
+        return ssh_hosts.operator(*words, code=code, variables=[f"MARTLET_CREDENTIAL={credential}"])
+
+    step("users", "user")
+    step("users", "use")
+    as_ci("compose", "up", "--scale", "web=3")
+    assert replicas()["healthy"] == 3
+    as_ci("user", "list", code=1)
+    step("users", "viewer")
+    martlet("user", "revoke-role", "ci", "shop")
+    martlet("user", "grant-role", "ci", "viewer")
+    as_ci("health")
+    assert "ready to accept connections" in as_ci("compose", "logs", "db").stdout
+    as_ci("compose", "restart", "web", code=1)
+    step("users", "remove")
+    as_ci("health", code=1)
+
+
+def test_provisioning():
+    def has_key():
+        return ["laptop" in sh(name, "cat ~core/.ssh/authorized_keys") for name in machines()]
+
+    save("provisioning", "site.yaml")
+    step("provisioning", "apply")
+    assert has_key() == [True] * 3
+    step("provisioning", "undo")
+    assert has_key() == [False] * 3
+
+
+def test_updates():
+    (PROJECT / "martlet-2.update").symlink_to(bundle("2"))
+    next_standby(VOLUME)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        rollout = pool.submit(step, "updates", "rollout")
+        until("a machine is updated", lambda: rollout.done() or "2" in (query("status") or {}).get("versions", {}), 900)
+        rollout.result() if rollout.done() else step("updates", "control")
+        rollout.result()
+    assert query("status")["versions"] == {"2": 3} and rows() == ["first"]
+    validate("updates", "source-config.yaml")
+
+
+def test_machines():
+    for name in ("n4", "n5"):
+        add(name, ssh_hosts.own_config())
+    step("machines", "add")
+    if home(VOLUME) == "n1":
+        martlet("volume", "move", VOLUME, "n2")
+    step("machines", "drain")
+    step("machines", "replace")
+    step("machines", "retire")
+    assert machines() == ["n2", "n3", "n5"] and rows() == ["first"]
+
+
+def test_security():
+    old = (FOLDER / "cluster/pki/ca.crt").read_text()
+    step("security", "rotate")
+    assert old not in sh("n2", "cat /etc/martlet/pki/ca.crt") + "\n"
+    await_health()
+
+
+def test_troubleshooting():
+    step("troubleshooting", "bundle")
+    assert "machines/n2/logs/" in subprocess.check_output(["tar", "-tf", PROJECT / "bundle.tar"], text=True)
+
+
+def test_recovery():
+    martlet("volume", "backup")
+    for name in ("n3", "n5"):
+        rig("crash", name)
+    step("recovery", "quorum")
+    until("both are offline", lambda: sum(row["there"] for row in query("machine", "list") or []) == 1)
+    for name in ("n3", "n5"):
+        martlet("machine", "retire", name, "--yes")
+    assert machines() == ["n2"] and rows() == ["first"]
+    add_row("second")
+    martlet("volume", "backup")
+    rig("crash", "n2")
+    add("n6", ssh_hosts.own_config())
+    step("recovery", "restore")
+    martlet("machine", "retire", "n2", "--yes")
+    await_health()
+    assert sorted(rows("10.99.0.6")) == ["first", "second"]
+
+
+def test_every_block_was_run():
+    assert pending.names() == []
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup)
