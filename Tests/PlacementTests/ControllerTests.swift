@@ -17,7 +17,7 @@ struct ControllerHarness {
     /// "MACHINE/UNIT", in order.
     var work: [(key: String, edition: Edition, target: Placement.Target)] = []
     var wishes: [(name: String, wish: Controller.DesiredState)] = []
-    var rollouts: [String: RolloutStatus] = [:]
+    var updateStatuses: [String: RollingUpdateStatus] = [:]
     var runs: [String: Run] = [:]
     var reboots: [String: RebootLocks.Request] = [:]
     var bindings: [VolumeBinding] = []
@@ -76,7 +76,7 @@ struct ControllerHarness {
             controller.set(unit, on: machine, one.edition, one.target)
             report(one.key, one.edition, conditions[one.key])
         }
-        for (name, note) in rollouts { controller.remember(rollout: note, of: name) }
+        for (name, note) in updateStatuses { controller.remember(update: note, of: name) }
         for binding in bindings { controller.set(binding, isStored: true) }
         for (name, run) in runs { controller.remember(run, of: name) }
         for (machine, note) in reboots { controller.set(reboot: note, of: machine, at: now) }
@@ -150,14 +150,14 @@ struct ControllerHarness {
         case .explain(let unit, let reason): reasons[unit] = reason
         case .bind(let binding): store(binding, isStored: true)
         case .unbind(let binding): store(binding, isStored: false)
-        case .noteRollout(let unit, let note): rollouts[unit] = note
+        case .setUpdateStatus(let unit, let note): updateStatuses[unit] = note
         case .noteRun(let unit, let run): runs[unit] = run
         case .noteReboot(let machine, let note): reboots[machine] = note
         case .revert(let unit, let text, let hash, let note):
             var wish = wishes.first { $0.name == unit }!.wish
             try #require(wish.edition.hash == hash)
             wish.edition = Edition(text, restarts: wish.edition.restarts)
-            rollouts[unit] = note
+            updateStatuses[unit] = note
             try set(unit, wish)
         }
     }
@@ -212,7 +212,7 @@ struct ControllerHarness {
         var town = try town(options)
         let began = town.now
         try town.want("w@.service", "v2", options)
-        for _ in 0..<50 where town.rollouts["w@.service"]?.phase != .done {
+        for _ in 0..<50 where town.updateStatuses["w@.service"]?.phase != .done {
             if try town.turn() == 0 { town.now = town.now + .seconds(1) }
         }
         #expect(town.starts == order.map { "w@\($0) v2" })
@@ -226,14 +226,14 @@ struct ControllerHarness {
         try town.settle()
         let machine = String(try #require(town.work.first).key.prefix { $0 != "/" })
         for (isPulling, seconds, phase) in [
-            (true, 1_000, .spreading), (false, 299, .spreading), (true, 1, .stopped),
-        ] as [(Bool, UInt64, RolloutStatus.Phase)] {
+            (true, 1_000, .inProgress), (false, 299, .inProgress), (true, 1, .stopped),
+        ] as [(Bool, UInt64, RollingUpdateStatus.Phase)] {
             town.controller.heard(
                 try UnitName("w@1.service"), on: machine, .down, version: 0, isPulling: isPulling)
             try town.turn()
             town.now = town.now + .seconds(seconds)
             try town.turn()
-            #expect(town.rollouts["w@.service"]?.phase == phase)
+            #expect(town.updateStatuses["w@.service"]?.phase == phase)
         }
     }
 
@@ -245,12 +245,13 @@ struct ControllerHarness {
         #expect(town.versions == "v2 v1 v1")
         try town.report("w@1", .up)
         try town.settle()
-        #expect(town.versions == "v2 v2 v1" && town.rollouts["w@.service"]?.phase == .spreading)
+        #expect(
+            town.versions == "v2 v2 v1" && town.updateStatuses["w@.service"]?.phase == .inProgress)
         town.isSlow = false
         try town.report("w@2", .up)
         try town.settle()
         #expect(town.starts == ["w@1 v2", "w@2 v2", "w@3 v2"])
-        let note = try #require(town.rollouts["w@.service"])
+        let note = try #require(town.updateStatuses["w@.service"])
         #expect(note.phase == .done && note.before == ControllerHarness.text("v1", "Count=3"))
     }
 
@@ -263,7 +264,7 @@ struct ControllerHarness {
         try town.settle()
         #expect(town.versions == "v2 v1")
         try town.wait(300)
-        #expect(town.rollouts["w@.service"]?.phase == .stopped && town.versions == "v2 v1")
+        #expect(town.updateStatuses["w@.service"]?.phase == .stopped && town.versions == "v2 v1")
     }
 
     @Test(arguments: [true, false])
@@ -274,12 +275,12 @@ struct ControllerHarness {
             town.bad = version
             try town.want("w@.service", version, options)
             try town.settle()
-            #expect(town.rollouts["w@.service"]?.phase == .stopped)
+            #expect(town.updateStatuses["w@.service"]?.phase == .stopped)
         }
         if changesLeader { try town.changeLeader() }
         try town.report("w@1", .up)
         try town.settle()
-        #expect(town.rollouts["w@.service"]?.phase == .done)
+        #expect(town.updateStatuses["w@.service"]?.phase == .done)
     }
 
     @Test func aBadTextStopsAtTheFirst() throws {
@@ -287,7 +288,7 @@ struct ControllerHarness {
         try town.want("w@.service", "bad", "Count=3")
         try town.settle()
         #expect(town.versions == "bad v1 v1")
-        let note = try #require(town.rollouts["w@.service"])
+        let note = try #require(town.updateStatuses["w@.service"])
         #expect(note.phase == .stopped && note.reason.contains("'w@1.service' keeps failing"))
         // Nor does it go on when another scheduler leads.
         try town.changeLeader()
@@ -298,7 +299,8 @@ struct ControllerHarness {
         try town.want("w@.service", "v3", "Count=3")
         try town.settle()
         #expect(town.versions == "v3 v3 v3" && town.starts.first == "w@1 v3")
-        #expect(town.rollouts["w@.service"]?.before == ControllerHarness.text("v1", "Count=3"))
+        #expect(
+            town.updateStatuses["w@.service"]?.before == ControllerHarness.text("v1", "Count=3"))
     }
 
     @Test(arguments: ["w@.service", "one.service", "all.service"])
@@ -310,7 +312,7 @@ struct ControllerHarness {
         try town.settle()
         #expect(town.versions == good)
         #expect(town.starts.count == 2, "only the first had it, and once: \(town.starts)")
-        let note = try #require(town.rollouts[name])
+        let note = try #require(town.updateStatuses[name])
         #expect(note.phase == .reverted && note.before.contains("bad"))
         #expect(town.wishes[0].wish.edition.text == ControllerHarness.text("v1", count))
     }
@@ -320,13 +322,15 @@ struct ControllerHarness {
         let options = "Count=\(count)\nUpdate=revert=yes"
         var town = try town(options)
         try town.want("w@.service", "bad", options)
-        for _ in 0..<20 where town.rollouts["w@.service"]?.phase != .reverted { try town.turn() }
-        try #require(town.rollouts["w@.service"]?.phase == .reverted)
+        for _ in 0..<20 where town.updateStatuses["w@.service"]?.phase != .reverted {
+            try town.turn()
+        }
+        try #require(town.updateStatuses["w@.service"]?.phase == .reverted)
         // The next file arrives while the first instance still has the bad one.
         if changesLeader { try town.changeLeader() }
         try town.want("w@.service", "v3", options)
         try town.settle()
-        #expect(town.rollouts["w@.service"]?.before == ControllerHarness.text("v1", options))
+        #expect(town.updateStatuses["w@.service"]?.before == ControllerHarness.text("v1", options))
     }
 
     @Test func anotherLeaderGoesOn() throws {
@@ -351,7 +355,9 @@ struct ControllerHarness {
         var town = try town(options)
         try town.want("w@.service", "v2", options)
         try town.settle()
-        #expect(town.versions == "v2 v1 v1" && town.rollouts["w@.service"]?.phase == .asking)
+        #expect(
+            town.versions == "v2 v1 v1"
+                && town.updateStatuses["w@.service"]?.phase == .awaitingApproval)
         try town.want("w@.service", "v2", options, approved: true)
         try town.settle()
         #expect(town.versions == "v2 v2 v2")
@@ -396,7 +402,7 @@ struct ControllerHarness {
         town.isSlow = true
         try town.want("w@.service", "v1", "Count=2", restarts: 1)
         try town.settle()
-        #expect(town.starts == ["w@1 v1"] && town.rollouts.isEmpty)
+        #expect(town.starts == ["w@1 v1"] && town.updateStatuses.isEmpty)
         town.isSlow = false
         try town.report("w@1", .up)
         try town.settle()

@@ -46,7 +46,7 @@ import Testing
         try harness.settle()
         try harness.want("g", "bad2", "Global=yes")
         try harness.settle()
-        #expect(harness.rollouts["g.service"]?.phase == .stopped)
+        #expect(harness.updateStatuses["g.service"]?.phase == .stopped)
 
         try harness.want("large", "v1", "Memory=6G")
         try harness.settle()
@@ -61,7 +61,7 @@ import Testing
             try harness.want("g", version, options)
             try harness.settle()
         }
-        #expect(harness.rollouts["g.service"]?.phase == .stopped)
+        #expect(harness.updateStatuses["g.service"]?.phase == .stopped)
 
         try harness.want("large", "v1", "Memory=6G")
         try harness.settle()

@@ -12,7 +12,8 @@ import Testing
         try harness.turn()
         try harness.arrive("w@1", on: "m1")
         try harness.wait(60)
-        #expect(harness.versions == "v2 v2" && harness.rollouts["w@.service"]?.phase == .stopped)
+        #expect(
+            harness.versions == "v2 v2" && harness.updateStatuses["w@.service"]?.phase == .stopped)
     }
 
     @Test(arguments: [(["m1"], true), (["m1", "m2"], false)])
@@ -27,6 +28,6 @@ import Testing
         harness.controller.set(machine: "m1", nil, at: harness.now)
         try harness.want("w@.service", "v2", "Count=2")
         try harness.turn()
-        #expect(harness.rollouts["w@.service"]?.before.contains("v1") == isGood)
+        #expect(harness.updateStatuses["w@.service"]?.before.contains("v1") == isGood)
     }
 }

@@ -26,7 +26,8 @@ import UnitFiles
         #expect(cluster.versions == "v2 v1 v1")
         try cluster.wait(10)
         #expect(
-            cluster.versions == "v1 v1 v1" && cluster.rollouts["w@.service"]?.phase == .reverted)
+            cluster.versions == "v1 v1 v1"
+                && cluster.updateStatuses["w@.service"]?.phase == .reverted)
     }
 
     @Test func aCheckThatFailsOnBothMachinesDoesNotHoldUpADrain() throws {

@@ -50,7 +50,7 @@ import Wire
     }
 
     @Test mutating func aPullProlongsTheWaitForARollingUpdate() throws {
-        var wait = RolloutWait(change, timeout: nil, at: .zero)
+        var wait = RollingUpdateWait(change, timeout: nil, at: .zero)
         view.place("a.service", Self.replacing)
         _ = wait.step(view, at: second(5_000))
         #expect(!wait.isOver(at: second(5_599)) && wait.isOver(at: second(5_600)))
@@ -62,7 +62,7 @@ import Wire
     }
 
     @Test mutating func aRollingUpdateThatTimesOutNamesTheImage() {
-        var wait = RolloutWait(change, timeout: .seconds(5), at: .zero)
+        var wait = RollingUpdateWait(change, timeout: .seconds(5), at: .zero)
         view.place("a.service", Self.replacing)
         _ = wait.step(view, at: second(5))
         #expect(wait.isOver(at: second(5)))

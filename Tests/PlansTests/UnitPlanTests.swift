@@ -98,7 +98,7 @@ import Wire
         let desired = stored(service).spec
         view.store("a.service", service)
         view.place("a.service", UnitReport(active: "active", hash: desired.hash, health: .unproven))
-        var wait = RolloutWait(
+        var wait = RollingUpdateWait(
             UnitChange(name: unit, old: stored(""), new: desired), timeout: nil, at: .zero)
         let warned = [0, 9, 10, 30].filter { (now: UInt64) in
             wait.step(view, at: second(now)) != nil

@@ -9,7 +9,7 @@ extension ClusterView {
         rollingUpdates[unit]?.before != desiredStates[unit]?.text
     }
 
-    package enum RolloutState: Equatable {
+    package enum RollingUpdateState: Equatable {
         /// There is no record of this update, or not yet.
         case unknown
         case running
@@ -28,7 +28,7 @@ extension ClusterView {
     }
 
     /// The state of the update to the unit file with this hash.
-    package func rolloutState(of name: UnitName, _ hash: UInt64) -> RolloutState {
+    package func rollingUpdateState(of name: UnitName, _ hash: UInt64) -> RollingUpdateState {
         let record = rollingUpdates[name.description]
         let stored = desiredStates[name.description].map(\.hash)
         guard stored == hash else {
@@ -62,7 +62,7 @@ extension ClusterView {
 }
 
 /// Counts the instances that run one version of a unit file.
-package struct RolloutProgress {
+package struct RollingUpdateProgress {
     package private(set) var all = 0
     package private(set) var active = 0
     /// Those that are active and healthy.

@@ -6,7 +6,7 @@ package import UnitFiles
 /// It is told what the store has, in any order but for one: what people want comes after all else, so that
 /// it is known what runs by which text. It answers with what is to be written.
 ///
-/// - A `Rollout` brings another text to those who run already.
+/// - A `RollingUpdate` gives a new unit file to the instances that are already running.
 /// - A `Run` counts which instances of a job, or of a service with `Ends=`, have ended.
 /// - `RebootLocks` says which machine may go down.
 package struct Controller: Equatable, Sendable {
@@ -73,11 +73,11 @@ package struct Controller: Equatable, Sendable {
         case release(String, from: String)
         case explain(String, String?)
         /// To be kept in the store for whoever leads next; nil: no more.
-        case noteRollout(String, RolloutStatus?)
+        case setUpdateStatus(String, RollingUpdateStatus?)
         case noteRun(String, Run?)
-        /// Replaces the desired unit file that has this hash, and stores the rollout status in the
+        /// Replaces the desired unit file that has this hash, and stores the update's status in the
         /// same transaction.
-        case revert(String, to: String, from: UInt64, RolloutStatus)
+        case revert(String, to: String, from: UInt64, RollingUpdateStatus)
         case noteReboot(String, RebootLocks.Request)
         case bind(VolumeBinding)
         case unbind(VolumeBinding)
@@ -91,10 +91,10 @@ package struct Controller: Equatable, Sendable {
     private var idle: [String: IdleAssignment] = [:]
     /// What stays as it is until its turn comes.
     var holdings: [String: Edition] = [:]
-    var rollouts: [String: ActiveRollout] = [:]
-    /// Those of `rollouts`, in order.
-    var rolloutNames: [String] = []
-    var rolloutStatuses: [String: RolloutStatus] = [:]
+    var rollingUpdates: [String: ActiveUpdate] = [:]
+    /// The keys of `rollingUpdates`, in the order in which the updates began.
+    var updatingUnits: [String] = []
+    var updateStatuses: [String: RollingUpdateStatus] = [:]
     var jobInstances: [String: JobInstances] = [:]
     var jobNames: [String] = []
     var runs: [String: Run] = [:]
@@ -225,8 +225,8 @@ package struct Controller: Equatable, Sendable {
     package mutating func set(_ hints: RolloutHints) { hints.apply(to: &placement) }
 
     /// What a leader before this one has noted.
-    package mutating func remember(rollout note: RolloutStatus, of unit: String) {
-        rolloutStatuses[unit] = note
+    package mutating func remember(update note: RollingUpdateStatus, of unit: String) {
+        updateStatuses[unit] = note
     }
 
     package mutating func remember(_ run: Run, of unit: String) { runs[unit] = run }
@@ -244,7 +244,9 @@ package struct Controller: Equatable, Sendable {
         let id = name.description
         guard let desired else {
             end(id)
-            if rolloutStatuses.removeValue(forKey: id) != nil { news.append(.noteRollout(id, nil)) }
+            if updateStatuses.removeValue(forKey: id) != nil {
+                news.append(.setUpdateStatus(id, nil))
+            }
             replaceRun(of: name, by: nil)
             (desiredStates[id], endingServices[id]) = (nil, nil)
             placement.set(unit: name, nil)
@@ -262,7 +264,7 @@ package struct Controller: Equatable, Sendable {
         if let old, old.edition == desired.edition, old.target == desired.target,
             old.count == desired.count
         {
-            rollouts[id]?.rollout.follow(desired)
+            rollingUpdates[id]?.progress.follow(desired)
             return nil
         }
         end(id)
@@ -270,14 +272,14 @@ package struct Controller: Equatable, Sendable {
         if unitSpec.isJob, desired.target == .running {
             startJob(name, desired, unitSpec)
         } else {
-            startRollout(name, desired, unitSpec, from: old?.edition, at: now)
+            startRollingUpdate(name, desired, unitSpec, from: old?.edition, at: now)
         }
         return nil
     }
 
     /// Whatever brings a text to its units, or lets them do their work, is over.
     private mutating func end(_ id: String) {
-        endRollout(id)
+        endRollingUpdate(id)
         endJob(id)
     }
 
@@ -322,7 +324,7 @@ package struct Controller: Equatable, Sendable {
         var decisions: [Decision] = []
         swap(&decisions, &news)
         recordEnds(clock: clock, &decisions)
-        for id in rolloutNames { advance(id, at: now, &decisions) }
+        for id in updatingUnits { advance(id, at: now, &decisions) }
         for id in jobNames { advanceJob(id, at: now, clock: clock, &decisions) }
         force(at: now, clock: clock, &decisions)
         grant(at: now, clock: clock, &decisions)
@@ -340,7 +342,7 @@ package struct Controller: Equatable, Sendable {
             case .release(let unit, let machine):
                 strays["\(machine)/\(unit)"] = nil
                 // Should it come back there, it comes with what is wanted then.
-                rollouts[unit]?.rollout.drop(machine)
+                rollingUpdates[unit]?.progress.drop(machine)
                 decisions.append(.release(unit, from: machine))
             case .explain(let unit, let reason):
                 let extras = placement.places[unit].flatMap { placement.extras[Int($0)] }

@@ -88,7 +88,7 @@ extension Controller {
     }
 
     /// What an instance that has ended means to its rolling update; nil if it has not ended.
-    func endState(of unit: UnitName, in id: String) -> Rollout.InstanceState? {
+    func endState(of unit: UnitName, in id: String) -> RollingUpdate.InstanceState? {
         guard let number = endingServices[id]?.number(of: unit), let run = runs[id],
             run.hasEnded(number)
         else { return nil }

@@ -28,7 +28,7 @@ struct RequiredIDs: Equatable, Sendable {
             switch decision {
             case .assign(let unit, let machine, _, _), .release(let unit, let machine):
                 set("", of: unit, on: machine)
-            case .explain, .noteRollout, .noteRun, .revert, .noteReboot, .bind, .unbind: break
+            case .explain, .setUpdateStatus, .noteRun, .revert, .noteReboot, .bind, .unbind: break
             }
         }
         var ignored: [(unit: String, machine: String)] = []

@@ -2,10 +2,10 @@ internal import Base
 internal import UnitFiles
 
 /// The state of a rolling update that is kept in the store, for the CLI and the next leader.
-package struct RolloutStatus: Equatable, Sendable {
+package struct RollingUpdateStatus: Equatable, Sendable {
     package enum Phase: Equatable, Sendable {
-        case spreading
-        case asking
+        case inProgress
+        case awaitingApproval
         case paused
         case stopped
         case reverted
@@ -29,8 +29,8 @@ package struct RolloutStatus: Equatable, Sendable {
 
 extension Controller {
     /// A rolling update in progress, with the unit and the version that it deploys.
-    struct ActiveRollout: Equatable, Sendable {
-        var rollout: Rollout
+    struct ActiveUpdate: Equatable, Sendable {
+        var progress: RollingUpdate
         let name: UnitName
         let unitSpec: UnitSpec
         let edition: Edition
@@ -41,8 +41,8 @@ extension Controller {
 
     // MARK: The beginning
 
-    /// Whoever runs by another text keeps it until its turn comes; all others get what is wanted at once.
-    mutating func startRollout(
+    /// An instance that runs another unit file keeps it until its turn. The others get the new one at once.
+    mutating func startRollingUpdate(
         _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, from old: Edition?,
         at now: Instant
     ) {
@@ -50,10 +50,10 @@ extension Controller {
         guard desired.target == .running else {
             return place(name, Controller.desiredState(unitSpec, desired.edition, desired.target))
         }
-        var left: [String] = []
+        var outdated: [String] = []
         // They may run there still, and come back all at once.
         var unseen: [String] = []
-        var begun: [String] = []
+        var updating: [String] = []
         var previous = PreviousFiles()
         // The previous files by hash, each parsed once however many instances run it.
         var specs: [UInt64: UnitSpec] = [:]
@@ -66,14 +66,14 @@ extension Controller {
                 guard its != desired.edition, let its,
                     assignment.isSteady(by: its) || !assignment.isMachinePresent
                 else {
-                    begun.append(label)
+                    updating.append(label)
                     // It has that until it is assigned the new one.
                     strays["\(assignment.machine)/\(member)"] = its == desired.edition ? nil : its
                     if let its, its != desired.edition { previous.add(its, assignment) }
                     continue
                 }
                 previous.add(its, assignment)
-                assignment.isMachinePresent ? left.append(label) : unseen.append(label)
+                assignment.isMachinePresent ? outdated.append(label) : unseen.append(label)
                 strays["\(assignment.machine)/\(member)"] = its
                 var spec = specs[its.hash] ?? UnitSpec(its.text, of: name)
                 spec.count = unitSpec.count
@@ -91,20 +91,20 @@ extension Controller {
         let good = lastGoodText(
             of: id, before: desired.edition, running: previous.good, replaced: old)
         // A file whose update has stopped gets another try if it comes back after another file.
-        if let old, old.hash != desired.edition.hash, rolloutStatuses[id]?.phase == .stopped,
-            rolloutStatuses[id]?.hash == desired.edition.hash
+        if let old, old.hash != desired.edition.hash, updateStatuses[id]?.phase == .stopped,
+            updateStatuses[id]?.hash == desired.edition.hash
         {
-            rolloutStatuses[id] = nil
+            updateStatuses[id] = nil
         }
-        begin(name, desired, unitSpec, left + unseen, begun, before: good, at: now)
+        begin(name, desired, unitSpec, outdated + unseen, updating, before: good, at: now)
     }
 
     /// The unit file that a rollback of the update to `new` returns to; empty if none is known.
     private func lastGoodText(
         of id: String, before new: Edition, running: [Edition], replaced: Edition?
     ) -> String {
-        guard let note = rolloutStatuses[id] else { return running.first?.text ?? "" }
-        // What was being spread when this came was never known to be good.
+        guard let note = updateStatuses[id] else { return running.first?.text ?? "" }
+        // The file of an update that was still in progress was never known to be good.
         guard note.hash != new.hash, note.phase == .done || note.phase == .reverted else {
             return note.before
         }
@@ -118,44 +118,44 @@ extension Controller {
 
     /// The leader before this one was not done with it.
     private func isUnfinished(_ id: String, _ desired: DesiredState) -> Bool {
-        guard let note = rolloutStatuses[id], note.hash == desired.edition.hash else {
+        guard let note = updateStatuses[id], note.hash == desired.edition.hash else {
             return false
         }
         return note.phase != .done && note.phase != .reverted
     }
 
     private mutating func begin(
-        _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, _ left: [String],
-        _ begun: [String],
+        _ name: UnitName, _ desired: DesiredState, _ unitSpec: UnitSpec, _ outdated: [String],
+        _ updating: [String],
         before good: String, at now: Instant
     ) {
         let id = name.description
-        let note = rolloutStatuses[id]
+        let note = updateStatuses[id]
         let isSame = note?.hash == desired.edition.hash
-        let isWayBack = isSame && note?.phase == .reverted
+        let isRollback = isSame && note?.phase == .reverted
         var policy = unitSpec.update
         if good == desired.edition.text { policy.canary = 0 }
         let count = unitSpec.count ?? 0
-        let maySurge = name.isTemplate && !left.isEmpty && !isWayBack
+        let maySurge = name.isTemplate && !outdated.isEmpty && !isRollback
         let surplus = maySurge ? placement.volumeTable.completing(unitSpec).surplus : 0
         if surplus == 0 { policy.surge = 0 }
-        var rollout = Rollout(
-            policy, left: left,
-            begun: begun + (0..<surplus).map { name.instance(count + 1 + $0).description },
-            isWayBack: isWayBack, isQuick: unitSpec.updatesQuickly, at: now)
-        rollout.follow(desired)
-        if isSame, let note, note.phase == .stopped { rollout.stop(note.reason) }
-        rollouts[id] = ActiveRollout(
-            rollout: rollout, name: name, unitSpec: unitSpec, edition: desired.edition,
+        var progress = RollingUpdate(
+            policy, outdated: outdated,
+            updating: updating + (0..<surplus).map { name.instance(count + 1 + $0).description },
+            isRollback: isRollback, isQuick: unitSpec.updatesQuickly, at: now)
+        progress.follow(desired)
+        if isSame, let note, note.phase == .stopped { progress.stop(note.reason) }
+        rollingUpdates[id] = ActiveUpdate(
+            progress: progress, name: name, unitSpec: unitSpec, edition: desired.edition,
             before: good,
             surplus: surplus)
-        rolloutNames.append(id)
+        updatingUnits.append(id)
         placeAll(id)
     }
 
     /// The unit as it is to be; while a surplus runs, with more instances.
     private mutating func placeAll(_ id: String) {
-        guard let active = rollouts[id], holdings[id] == nil else { return }
+        guard let active = rollingUpdates[id], holdings[id] == nil else { return }
         var unitSpec = active.unitSpec
         if active.surplus > 0 { unitSpec.count = (unitSpec.count ?? 0) + active.surplus }
         if unitSpec.isGlobal {
@@ -196,9 +196,9 @@ extension Controller {
             guard all.count > 1 else { return all }
             let new = desiredState(of: unit.description)?.edition.revision(.running)
             let steady = all.filter { running(unit, $0, old).map($0.isSteady) ?? false }
-            let begun = all.filter { $0.isMachinePresent && $0.assigned?.revision == new }
+            let updating = all.filter { $0.isMachinePresent && $0.assigned?.revision == new }
             let place =
-                steady.first { $0.assigned?.revision == new } ?? steady.first ?? begun.first
+                steady.first { $0.assigned?.revision == new } ?? steady.first ?? updating.first
                 ?? all.first { $0.isRunning } ?? all.first { $0.isMachinePresent } ?? all[0]
             return [place]
         }
@@ -225,45 +225,47 @@ extension Controller {
 
     /// A global unit's new text is held back, machine by machine.
     func isKept(_ unit: String, on machine: String) -> Bool {
-        guard let active = rollouts[unit], active.unitSpec.isGlobal else { return false }
-        return active.rollout.isLeft(machine)
+        guard let active = rollingUpdates[unit], active.unitSpec.isGlobal else { return false }
+        return active.progress.isOutdated(machine)
     }
 
     // MARK: Its course
 
     mutating func advance(_ id: String, at now: Instant, _ decisions: inout [Decision]) {
-        guard var active = rollouts[id] else { return }
-        active.rollout.see(at: now) { [active] in instanceState($0, active) }
-        if hasRecovered(active) { active.rollout.finish() }
+        guard var active = rollingUpdates[id] else { return }
+        active.progress.observe(at: now) { [active] in instanceState($0, active) }
+        if hasRecovered(active) { active.progress.finish() }
         let absent = placement.countDisruptions(
-            of: active.name, besides: active.rollout.watched, at: now)
-        let ready = active.rollout.step(at: now, absent: absent)
-        rollouts[id] = active
+            of: active.name, besides: active.progress.watched, at: now)
+        let ready = active.progress.step(at: now, absent: absent)
+        rollingUpdates[id] = active
         for label in ready { change(label, active, &decisions) }
         // The room of the earlier files is free from now on, even if the update stops.
-        if active.unitSpec.isGlobal, !ready.isEmpty, active.rollout.hasReachedAll { placeAll(id) }
-        wake(at: active.rollout.due)
+        if active.unitSpec.isGlobal, !ready.isEmpty, active.progress.hasReachedAll { placeAll(id) }
+        wake(at: active.progress.due)
         note(id, active, at: now, &decisions)
-        if active.rollout.phase == .done {
-            endRollout(id)
+        if active.progress.phase == .done {
+            endRollingUpdate(id)
             place(active.name, Controller.desiredState(active.unitSpec, active.edition, .running))
         }
     }
 
     /// A return to the last good file has nothing to be reverted to. If it has stopped, it ends once all
     /// instances are healthy.
-    private func hasRecovered(_ active: ActiveRollout) -> Bool {
-        guard case .stopped = active.rollout.phase, active.rollout.hasReachedAll,
+    private func hasRecovered(_ active: ActiveUpdate) -> Bool {
+        guard case .stopped = active.progress.phase, active.progress.hasReachedAll,
             active.before == active.edition.text
         else { return false }
         let labels =
             active.unitSpec.isGlobal
             ? placement.statuses(of: active.name).map(\.machine)
             : members(of: active.name, active.unitSpec.count).map(\.description)
-        return !labels.isEmpty && labels.allSatisfy { instanceState($0, active) == .good }
+        return !labels.isEmpty && labels.allSatisfy { instanceState($0, active) == .healthy }
     }
 
-    private func instanceState(_ label: String, _ active: ActiveRollout) -> Rollout.InstanceState {
+    private func instanceState(_ label: String, _ active: ActiveUpdate)
+        -> RollingUpdate.InstanceState
+    {
         let unit = active.unitSpec.isGlobal ? active.name : try? UnitName(label)
         guard let unit else { return .gone }
         if let state = endState(of: unit, in: active.name.description) { return state }
@@ -281,12 +283,13 @@ extension Controller {
             $0.condition == .up && $0.assigned?.revision == revision
                 && $0.version == active.edition.version
         }
-        guard !isGood else { return .good }
-        return assignments.contains { pulls.contains("\($0.machine)/\(unit)") } ? .pulling : .coming
+        guard !isGood else { return .healthy }
+        return assignments.contains { pulls.contains("\($0.machine)/\(unit)") }
+            ? .pulling : .starting
     }
 
     private mutating func change(
-        _ label: String, _ active: ActiveRollout, _ decisions: inout [Decision]
+        _ label: String, _ active: ActiveUpdate, _ decisions: inout [Decision]
     ) {
         guard !active.unitSpec.isGlobal else {
             strays["\(label)/\(active.name)"] = nil
@@ -303,9 +306,9 @@ extension Controller {
     }
 
     /// Everybody gets what is wanted now.
-    mutating func endRollout(_ id: String) {
-        guard let active = rollouts.removeValue(forKey: id) else { return }
-        rolloutNames.removeAll { $0 == id }
+    mutating func endRollingUpdate(_ id: String) {
+        guard let active = rollingUpdates.removeValue(forKey: id) else { return }
+        updatingUnits.removeAll { $0 == id }
         guard !active.unitSpec.isGlobal else {
             for status in placement.statuses(of: active.name) {
                 placement.set(heldBack: nil, of: active.name, on: status.machine)
@@ -319,44 +322,44 @@ extension Controller {
     }
 
     private mutating func note(
-        _ id: String, _ active: ActiveRollout, at now: Instant, _ decisions: inout [Decision]
+        _ id: String, _ active: ActiveUpdate, at now: Instant, _ decisions: inout [Decision]
     ) {
-        var note = RolloutStatus(
-            before: active.before, hash: active.edition.hash, phase: .spreading)
-        switch active.rollout.phase {
-        case .spreading: break
-        case .asking: note.phase = .asking
+        var note = RollingUpdateStatus(
+            before: active.before, hash: active.edition.hash, phase: .inProgress)
+        switch active.progress.phase {
+        case .inProgress: break
+        case .awaitingApproval: note.phase = .awaitingApproval
         case .paused: note.phase = .paused
         case .done: note.phase = .done
         case .stopped(let why):
             note.phase = .stopped
             note.reason = why
         }
-        let old = rolloutStatuses[id]
-        // The way back is told of as what it is.
-        if active.rollout.isWayBack { return }
+        let old = updateStatuses[id]
+        // A rollback keeps the status `reverted`.
+        if active.progress.isRollback { return }
         let isRecovery = note.phase == .done && old?.phase == .stopped && old?.hash == note.hash
         let isNews =
             old != note
             && (active.before != active.edition.text || note.phase == .stopped || isRecovery)
         guard isNews else { return }
-        if note.phase == .stopped, active.rollout.policy.reverts, !active.before.isEmpty,
+        if note.phase == .stopped, active.progress.policy.reverts, !active.before.isEmpty,
             active.before != active.edition.text
         {
-            let back = RolloutStatus(
+            let back = RollingUpdateStatus(
                 before: active.edition.text, hash: Hash64.of(Array(active.before.utf8)),
                 phase: .reverted, reason: note.reason)
             guard old != back else { return }
-            rolloutStatuses[id] = back
+            updateStatuses[id] = back
             decisions.append(.revert(id, to: active.before, from: active.edition.hash, back))
             return takeBack(active, at: now)
         }
-        rolloutStatuses[id] = note
-        decisions.append(.noteRollout(id, note))
+        updateStatuses[id] = note
+        decisions.append(.setUpdateStatus(id, note))
     }
 
     /// Before the store says so: else the text that fails would be tried on other machines meanwhile.
-    private mutating func takeBack(_ active: ActiveRollout, at now: Instant) {
+    private mutating func takeBack(_ active: ActiveUpdate, at now: Instant) {
         guard var desired = desiredStates[active.name.description] else { return }
         desired.edition = Edition(active.before, restarts: desired.edition.restarts)
         _ = set(unit: active.name, desired, at: now)
@@ -364,9 +367,9 @@ extension Controller {
     }
 }
 
-extension Rollout {
+extension RollingUpdate {
     mutating func follow(_ desired: Controller.DesiredState) {
-        say(
+        set(
             isApproved: desired.approved == desired.edition.hash,
             isPaused: desired.paused == desired.edition.hash)
     }

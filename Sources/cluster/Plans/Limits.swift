@@ -7,7 +7,7 @@ enum Limits {
     /// For units that make no progress.
     static let units = Instant.Span.seconds(30)
     /// For a rolling update, from its start or its last image pull.
-    static let rollout = Instant.Span.seconds(600)
+    static let rollingUpdate = Instant.Span.seconds(600)
     /// How long an instance may fail its health check before the user is told.
     static let slowCheck = Instant.Span.seconds(10)
 }

@@ -2,7 +2,7 @@
 ///
 /// - `UnitChange` is the write for one unit. `UnitEdit` changes a stored unit, and `UnitRemoval`
 ///   deletes one.
-/// - `UnitWait` follows changes to their `UnitGoal`, and `RolloutWait` follows a rolling update.
+/// - `UnitWait` follows changes to their `UnitGoal`, and `RollingUpdateWait` follows a rolling update.
 /// - `Drain`, `MachineRemoval` and `AbandonmentWait` do the same for machines and their volumes.
 /// - `RecoveryPlan` chooses from a `RecoverySurvey` how a cluster is recovered; `RecoveryWait` follows it.
 /// - `MachineSelector` chooses machines, and the order in which they get a change.

@@ -216,7 +216,8 @@ package struct UnitGoal {
         guard let report = place.report, isCurrent(report) else { return nil }
         // A rolling update in progress has its own deadline, and may end in a rollback.
         let keepsCrashing =
-            isInCrashLoop(report) && !(isUpdate && view.rolloutState(of: name, hash) == .running)
+            isInCrashLoop(report)
+            && !(isUpdate && view.rollingUpdateState(of: name, hash) == .running)
         if report.hopeless || !report.trouble.isEmpty || keepsCrashing {
             let why = report.trouble.isEmpty ? "it keeps failing" : report.trouble
             let restarts = isInCrashLoop(report) ? report.restartSummary : nil
@@ -230,7 +231,7 @@ package struct UnitGoal {
     }
 
     private func update(_ view: ClusterView) -> Progress {
-        switch (view.rolloutState(of: name, hash), arrival(view)) {
+        switch (view.rollingUpdateState(of: name, hash), arrival(view)) {
         case (.failed(let message), _): .failed(message)
         case (.held(let advice), _): .reached("\(name) is partly updated; \(advice)")
         case (.running, .reached): .waiting(done: .max, next: name.description)

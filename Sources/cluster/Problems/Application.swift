@@ -129,7 +129,7 @@ extension ClusterView {
         guard let unit = members.first(where: { unfinishedUpdate(of: $0) != nil }),
             let record = unfinishedUpdate(of: unit), let owner = try? UnitName(unit)
         else { return nil }
-        let progress = "\(RolloutProgress(of: owner, record.hash, self).summary) updated"
+        let progress = "\(RollingUpdateProgress(of: owner, record.hash, self).summary) updated"
         switch record.phase {
         case .stopped: return "stopped; \(progress)"
         case .paused: return "paused; \(progress)"

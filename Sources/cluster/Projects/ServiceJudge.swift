@@ -258,7 +258,7 @@ struct ServiceJudge {
         guard let record = view.unfinishedUpdate(of: service.unit),
             record.since != service.earlierUpdate
         else { return }
-        switch view.rolloutState(of: name, record.hash) {
+        switch view.rollingUpdateState(of: name, record.hash) {
         case .failed:
             if status.state != .failing {
                 status.detail = record.reason + (status.detail.isEmpty ? "" : "; \(status.detail)")

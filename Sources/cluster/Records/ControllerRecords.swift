@@ -24,25 +24,25 @@ extension UnitWish {
 }
 
 extension RolloutRecord {
-    package var note: RolloutStatus {
-        let phase: RolloutStatus.Phase =
+    package var note: RollingUpdateStatus {
+        let phase: RollingUpdateStatus.Phase =
             switch self.phase {
-            case .spreading, .unrecognized: .spreading
-            case .asking: .asking
+            case .spreading, .unrecognized: .inProgress
+            case .asking: .awaitingApproval
             case .paused: .paused
             case .stopped: .stopped
             case .reverted: .reverted
             case .done: .done
             }
-        return RolloutStatus(before: before, hash: hash, phase: phase, reason: reason)
+        return RollingUpdateStatus(before: before, hash: hash, phase: phase, reason: reason)
     }
 
     /// `time` is in nanoseconds since 1970.
-    package init(_ note: RolloutStatus, at time: UInt64) {
+    package init(_ note: RollingUpdateStatus, at time: UInt64) {
         let phase: RolloutPhase =
             switch note.phase {
-            case .spreading: .spreading
-            case .asking: .asking
+            case .inProgress: .spreading
+            case .awaitingApproval: .asking
             case .paused: .paused
             case .stopped: .stopped
             case .reverted: .reverted
@@ -54,11 +54,11 @@ extension RolloutRecord {
     }
 }
 
-extension RolloutStatus {
+extension RollingUpdateStatus {
     package var summary: String {
         switch phase {
-        case .spreading: "in progress"
-        case .asking: "canaries are healthy, waiting for approval"
+        case .inProgress: "in progress"
+        case .awaitingApproval: "canaries are healthy, waiting for approval"
         case .paused: "paused"
         case .stopped: "stopped because \(reason)"
         case .reverted: "rolled back because \(reason)"
@@ -128,10 +128,10 @@ extension Controller.Decision {
             let verdict = Verdict(reason: reason, since: time)
             return .put(SystemKeys.pendingReasons + Array(unit.utf8), verdict.encoded)
         case .explain(let unit, nil): return .delete(SystemKeys.pendingReasons + Array(unit.utf8))
-        case .noteRollout(let unit, let note?):
+        case .setUpdateStatus(let unit, let note?):
             return .put(
                 SystemKeys.rollouts + Array(unit.utf8), RolloutRecord(note, at: time).encoded)
-        case .noteRollout(let unit, nil): return .delete(SystemKeys.rollouts + Array(unit.utf8))
+        case .setUpdateStatus(let unit, nil): return .delete(SystemKeys.rollouts + Array(unit.utf8))
         case .noteRun(let unit, let run?):
             return .put(SystemKeys.jobs + Array(unit.utf8), JobRecord(run).encoded)
         case .noteRun(let unit, nil): return .delete(SystemKeys.jobs + Array(unit.utf8))
@@ -152,7 +152,7 @@ extension UnitWish {
     ///   - pair: the wish as the store has it; nothing is done once it has changed.
     ///   - time: in nanoseconds since 1970.
     package static func revert(
-        _ pair: KeyValue, to text: String, from hash: UInt64, _ note: RolloutStatus,
+        _ pair: KeyValue, to text: String, from hash: UInt64, _ note: RollingUpdateStatus,
         while condition: Compare, at time: UInt64
     ) -> TxnRequest? {
         guard var wish = try? UnitWish(decoding: pair.value.span),

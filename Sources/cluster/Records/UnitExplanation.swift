@@ -11,7 +11,7 @@ extension ClusterView {
         let lines =
             [
                 [stateSummary(of: unit)], waitDetails(of: unit), jobDetails(of: unit),
-                rolloutDetails(of: unit), banDetails(of: unit),
+                rollingUpdateDetails(of: unit), banDetails(of: unit),
                 PlacementExplainer(self).lines(unit: unit),
             ].joined()
         return lines.map { TerminalText.escape($0) }.joined(separator: "\n")
@@ -91,13 +91,13 @@ extension ClusterView {
     }
 
     /// The line of `unit why` about an unfinished rolling update of the unit or its template.
-    private func rolloutDetails(of unit: String) -> [String] {
+    private func rollingUpdateDetails(of unit: String) -> [String] {
         guard let name = try? UnitName(owner(of: unit)),
             let record = unfinishedUpdate(of: name.description)
         else { return [] }
         var state = record.note.summary
         if record.phase == .spreading,
-            let unhealthy = RolloutProgress(of: name, record.hash, self).unhealthy
+            let unhealthy = RollingUpdateProgress(of: name, record.hash, self).unhealthy
         {
             state = "waiting for '\(unhealthy)' to pass its health check"
         }

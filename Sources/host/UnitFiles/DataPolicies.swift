@@ -16,12 +16,13 @@ package struct StandbyPolicy: Equatable, Sendable {
     init?(_ written: String) throws(UnitFault) {
         let text = PolicySpelling.canonical(written)
         guard Quantity.flag(text.lowercased()) != false else { return nil }
-        try Policy.read(text, first: "interval", example: "5m") { name, value throws(UnitFault) in
+        try PolicyParser.parse(text, first: "interval", example: "5m") {
+            name, value throws(UnitFault) in
             switch name {
-            case "interval": interval = try Policy.interval(value, from: 1) ?? interval
-            case "pause": pause = try Policy.pause(value)
+            case "interval": interval = try PolicyParser.interval(value, from: 1) ?? interval
+            case "pause": pause = try PolicyParser.pause(value)
             case "rate": rate = try UnitSpec.parseMemory(value)
-            case "promote": promote = try Policy.span(value)
+            case "promote": promote = try PolicyParser.duration(value)
             default: return false
             }
             return true
@@ -50,12 +51,13 @@ package struct BackupPolicy: Equatable, Sendable {
         let text = PolicySpelling.canonical(written)
         isEnabled = Quantity.flag(text.lowercased()) != false
         guard isEnabled else { return }
-        try Policy.read(text, first: "interval", example: "6h") { name, value throws(UnitFault) in
+        try PolicyParser.parse(text, first: "interval", example: "6h") {
+            name, value throws(UnitFault) in
             switch name {
-            case "interval": interval = try Policy.interval(value, from: 300) ?? interval
-            case "pause": pause = try Policy.pause(value)
-            case "keep": keep = try Policy.number(value, 1...1_000)
-            case "keep-days": keepDays = try Policy.number(value, 0...1_000)
+            case "interval": interval = try PolicyParser.interval(value, from: 300) ?? interval
+            case "pause": pause = try PolicyParser.pause(value)
+            case "keep": keep = try PolicyParser.number(value, 1...1_000)
+            case "keep-days": keepDays = try PolicyParser.number(value, 0...1_000)
             default: return false
             }
             return true
@@ -63,13 +65,13 @@ package struct BackupPolicy: Equatable, Sendable {
     }
 }
 
-extension Policy {
+extension PolicyParser {
     /// Nil for "yes", which stands for the default.
     fileprivate static func interval(
         _ text: String, from seconds: UInt64
     ) throws(UnitFault) -> Instant.Span? {
         guard Quantity.flag(text.lowercased()) != true else { return nil }
-        let interval = try span(text)
+        let interval = try duration(text)
         guard interval >= .seconds(seconds) else {
             throw UnitFault("the interval '\(text)' is too short: the shortest is \(seconds)s")
         }
@@ -77,7 +79,7 @@ extension Policy {
     }
 
     fileprivate static func pause(_ text: String) throws(UnitFault) -> Instant.Span {
-        let pause = try span(text)
+        let pause = try duration(text)
         guard pause >= .milliseconds(1), pause <= .seconds(600) else {
             throw UnitFault("invalid pause '\(text)': expected 1ms to 10m")
         }

@@ -2,32 +2,33 @@ package import Base
 
 /// How a rolling update proceeds: `Update=`.
 package struct UpdatePolicy: Equatable, Sendable {
-    /// The instances that are updated at a time.
+    /// The number of instances that are updated at a time.
     package var parallel = 1
-    /// The instances that run in addition to `Count=` during the update.
+    /// The number of instances that run in addition to `Count=` during the update.
     package var surge = 0
-    /// The instances that are updated before the rest waits for approval; 0 for no approval.
+    /// The number of instances that are updated before the others wait for approval. With 0, no
+    /// approval is needed.
     package var canary = 0
     /// How long an updated instance must stay healthy.
     package var healthy = Instant.Span.seconds(2)
-    /// An instance that has not done so by then has failed.
+    /// An instance has failed if it has not stayed healthy within this time.
     package var deadline = Instant.Span.seconds(300)
     /// After a failure, all instances return to the previous unit file.
     package var reverts = false
 
     package init() {}
 
-    /// "2", or "parallel=2 surge=1 canary=1 healthy=10s deadline=5m revert=yes"
+    /// Parses "2", or "parallel=2 surge=1 canary=1 healthy=10s deadline=5m revert=yes"
     init(_ text: String) throws(UnitFault) {
         var policy = UpdatePolicy()
-        try Policy.read(text, first: "parallel") { name, value throws(UnitFault) in
+        try PolicyParser.parse(text, first: "parallel") { name, value throws(UnitFault) in
             switch name {
-            case "parallel": policy.parallel = try Policy.number(value, 1...Limits.count)
-            case "surge": policy.surge = try Policy.number(value, 0...Limits.count)
-            case "canary": policy.canary = try Policy.number(value, 0...Limits.count)
-            case "healthy": policy.healthy = try Policy.span(value)
-            case "deadline": policy.deadline = try Policy.span(value)
-            case "revert": policy.reverts = try Policy.flag(value)
+            case "parallel": policy.parallel = try PolicyParser.number(value, 1...Limits.count)
+            case "surge": policy.surge = try PolicyParser.number(value, 0...Limits.count)
+            case "canary": policy.canary = try PolicyParser.number(value, 0...Limits.count)
+            case "healthy": policy.healthy = try PolicyParser.duration(value)
+            case "deadline": policy.deadline = try PolicyParser.duration(value)
+            case "revert": policy.reverts = try PolicyParser.boolean(value)
             default: return false
             }
             return true
@@ -36,21 +37,21 @@ package struct UpdatePolicy: Equatable, Sendable {
     }
 }
 
-/// How often a unit that fails is started again where it is, before it goes elsewhere: `Retry=`.
+/// How often a failed unit is restarted on its machine before it moves to another: `Retry=`.
 package struct RetryPolicy: Equatable, Sendable {
     package var attempts = 5
-    /// It doubles with each attempt.
+    /// The pause before the first restart. It doubles with each attempt.
     package var pause = Instant.Span.seconds(1)
 
     package init() {}
 
-    /// "3", or "attempts=3 pause=500ms"
+    /// Parses "3", or "attempts=3 pause=500ms"
     init(_ text: String) throws(UnitFault) {
         var policy = RetryPolicy()
-        try Policy.read(text, first: "attempts") { name, value throws(UnitFault) in
+        try PolicyParser.parse(text, first: "attempts") { name, value throws(UnitFault) in
             switch name {
-            case "attempts": policy.attempts = try Policy.number(value, 0...Limits.attempts)
-            case "pause": policy.pause = try Policy.span(value)
+            case "attempts": policy.attempts = try PolicyParser.number(value, 0...Limits.attempts)
+            case "pause": policy.pause = try PolicyParser.duration(value)
             default: return false
             }
             return true
@@ -61,9 +62,9 @@ package struct RetryPolicy: Equatable, Sendable {
 
 /// How a unit's health is checked: by `Health=`, or else by the checks of its services.
 package struct HealthPolicy: Equatable, Sendable {
-    /// On the machine's own loopback; 0 where the check needs none.
+    /// The port on the machine's loopback address, or 0 if the check needs none.
     package var port: UInt16 = 0
-    /// As `Check=` of `[X-Service]` has it.
+    /// The check, in the syntax of `Check=` in `[X-Service]`.
     package var check: String
     /// The unit's `[X-Service]` sections, if their checks apply instead of `check`.
     package private(set) var serviceSections: String?
@@ -77,7 +78,7 @@ package struct HealthPolicy: Equatable, Sendable {
         serviceSections = file.serviceSections
     }
 
-    /// "8080 http:/healthz 200", "8080 tcp", "exec:/usr/bin/test -e /run/fine"
+    /// Parses "8080 http:/healthz 200", "8080 tcp" or "exec:/usr/bin/test -e /run/fine"
     init(_ text: String) throws(UnitFault) {
         let words = text.split(separator: " ", maxSplits: 1).map(String.init)
         guard let first = words.first else {
@@ -108,20 +109,22 @@ extension Instant.Span {
     package static let forever = Instant.Span(nanoseconds: .max)
 }
 
-/// Words of the form `name=value`, the first of which may be a bare value.
-enum Policy {
-    static func read(
+/// Parses the parameters of an option: `name=value` words, of which the first may be a bare value.
+enum PolicyParser {
+    /// Calls `assign` with each name and value; it returns false for an unknown name. A bare value
+    /// has the name `first`.
+    static func parse(
         _ text: String, first: String, example: String = "2",
-        _ take: (String, String) throws(UnitFault) -> Bool
+        _ assign: (String, String) throws(UnitFault) -> Bool
     ) throws(UnitFault) {
         let words = text.split(separator: " ").map(String.init)
         guard !words.isEmpty else { throw UnitFault("missing value after '='") }
-        for (place, word) in words.enumerated() {
-            let halves = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        for (index, word) in words.enumerated() {
+            let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 .map(String.init)
-            let isBare = halves.count == 1 && place == 0
-            let name = isBare ? first : halves[0]
-            guard halves.count == 2 || isBare, try take(name, halves.last!) else {
+            let isBare = parts.count == 1 && index == 0
+            let name = isBare ? first : parts[0]
+            guard parts.count == 2 || isBare, try assign(name, parts.last!) else {
                 throw UnitFault(
                     "invalid parameter '\(word)': expected a known NAME=VALUE, such as "
                         + "'\(first)=\(example)'; see martlet-scheduler(8)")
@@ -137,7 +140,7 @@ enum Policy {
         return number
     }
 
-    static func span(_ text: String) throws(UnitFault) -> Instant.Span {
+    static func duration(_ text: String) throws(UnitFault) -> Instant.Span {
         guard let span = Quantity.span(text), span <= Limits.longestTime else {
             throw UnitFault(
                 "invalid duration '\(text)': expected at most 30 days, written like '500ms', "
@@ -146,7 +149,7 @@ enum Policy {
         return span
     }
 
-    static func flag(_ text: String) throws(UnitFault) -> Bool {
+    static func boolean(_ text: String) throws(UnitFault) -> Bool {
         guard let flag = Quantity.flag(text.lowercased()) else {
             throw UnitFault("invalid boolean '\(text)': expected yes or no")
         }

@@ -237,22 +237,23 @@ package struct UnitSpec: Equatable, Sendable {
         case "Count":
             count = try UnitSpec.number(value, 0...Limits.count, "instance count")
         case "Spread": spread = value.isEmpty ? nil : value
-        case "Pack": packs = try Policy.flag(value)
+        case "Pack": packs = try PolicyParser.boolean(value)
         case "Prefer":
             for word in UnitSpec.splitList(value) { prefer.append(try Requirement(word)) }
         case "Avoid": for word in UnitSpec.splitList(value) { avoid.append(try Requirement(word)) }
         case "Update": update = try UpdatePolicy(value)
         case "Retry": retry = try RetryPolicy(value)
         case "Health": health = try HealthPolicy(value)
-        case "Exclusive": isExclusive = try Policy.flag(value)
+        case "Exclusive": isExclusive = try PolicyParser.boolean(value)
         case "Sticky":
             let isFlag = Quantity.flag(value.lowercased())
-            sticky = isFlag == false ? nil : isFlag == true ? .forever : try Policy.span(value)
-        case "Ephemeral": isEphemeral = try Policy.flag(value)
+            sticky =
+                isFlag == false ? nil : isFlag == true ? .forever : try PolicyParser.duration(value)
+        case "Ephemeral": isEphemeral = try PolicyParser.boolean(value)
         case "Standby": standby = try StandbyPolicy(value)
         case "Backup": backup = try BackupPolicy(value)
         case "BackupCommand": backupCommand = value.isEmpty ? nil : value
-        case "Drain": drain = try Policy.number(value, 0...Limits.count)
+        case "Drain": drain = try PolicyParser.number(value, 0...Limits.count)
         case "Secret":
             for word in UnitSpec.splitList(value) where !hasOverlongList {
                 try add(SecretMount(word))
@@ -262,7 +263,7 @@ package struct UnitSpec: Equatable, Sendable {
             guard option.source.isEmpty else { throw option.notAttached }
         case "Image": image = value.isEmpty ? nil : try UnitSpec.parseImage(value)
         case "Namespace": namespace = value.isEmpty ? nil : try UnitSpec.parseName(value)
-        case "Job": isJob = try Policy.flag(value)
+        case "Job": isJob = try PolicyParser.boolean(value)
         case "Schedule":
             schedule = value.isEmpty ? nil : try Calendar(value)
             if !value.isEmpty { isJob = true }

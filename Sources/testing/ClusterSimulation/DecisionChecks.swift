@@ -26,7 +26,7 @@ extension LeaderView {
                 check(unit, from: machine, before, world, at: time)
             case .noteReboot(let machine, let note):
                 if note.granted != 0 { checkReboot(of: machine, world) }
-            case .explain, .noteRollout, .noteRun, .revert, .bind, .unbind: break
+            case .explain, .setUpdateStatus, .noteRun, .revert, .bind, .unbind: break
             }
         }
         var disruptions = self.disruptions ?? DisruptionChecker(before, world, at: time.now)

@@ -108,7 +108,7 @@ struct LeaderView {
         case .revert(let unit, let text, _, _): desiredStates[unit]?.text = text
         case .bind(let binding): volumes[binding.record.key] = binding.record
         case .unbind(let binding): volumes[binding.record.key] = nil
-        case .noteRollout(let unit, let note):
+        case .setUpdateStatus(let unit, let note):
             rollouts[unit] = note.map { RolloutRecord($0, at: 0) }
         }
     }

@@ -4,15 +4,15 @@ package import OmahaServer
 
 /// A change that a user has requested through the dashboard.
 package enum DashboardAction: Equatable, Sendable {
-    package struct Rollout: Equatable, Sendable {
+    package struct RolloutOptions: Equatable, Sendable {
         /// The full bundle, then its deltas.
         package var paths: [String]
         package var allowsDowngrade: Bool
         package var ignoresWindows: Bool
     }
 
-    case plan(Rollout)
-    case start(Rollout)
+    case plan(RolloutOptions)
+    case start(RolloutOptions)
     case control(RolloutControl)
     case addRelease(path: String, payloadVersion: String?, application: String)
     case edit(ApplicationEdit, application: String)
@@ -89,8 +89,8 @@ private struct Fields {
         }
     }
 
-    func rollout(withDeltas: Bool) throws(Refusal) -> DashboardAction.Rollout {
-        DashboardAction.Rollout(
+    func rollout(withDeltas: Bool) throws(Refusal) -> DashboardAction.RolloutOptions {
+        DashboardAction.RolloutOptions(
             paths: try paths(withDeltas: withDeltas), allowsDowngrade: try flag("allow-downgrade"),
             ignoresWindows: try flag("now"))
     }

@@ -38,7 +38,7 @@ struct ClusterState {
             // After the snapshot only this leader writes these two, so their changes are not applied.
             switch ClusterRecord(key: pair.key, value: pair.value) {
             case .rollingUpdate(let unit, let record?)?:
-                controller.remember(rollout: record.note, of: unit)
+                controller.remember(update: record.note, of: unit)
             case .job(let unit, let record?)?: controller.remember(record.progress, of: unit)
             case let record: apply(record, pair, isStored: true, at: now, &effects)
             }
@@ -104,7 +104,7 @@ struct ClusterState {
         case .bind(let binding):
             let record = grants.record(for: binding, at: time, records)
             return .put(record.key, record.encoded)
-        case .release, .explain, .noteRollout, .noteRun, .revert, .noteReboot, .unbind:
+        case .release, .explain, .setUpdateStatus, .noteRun, .revert, .noteReboot, .unbind:
             return decision.operation(at: time)
         }
     }

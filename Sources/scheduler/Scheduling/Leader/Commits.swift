@@ -10,7 +10,7 @@ struct Commits {
         var text: String
         /// The hash of the unit file that is replaced.
         var hash: UInt64
-        var status: RolloutStatus
+        var status: RollingUpdateStatus
     }
 
     /// The transactions of the current plan that have not been sent.
@@ -55,7 +55,7 @@ extension Dispatcher {
             effects += [
                 .store(.cancel(.rollBack(unit))), .store(.call(.readForRollback(unit), .get(key))),
             ]
-        case .explain, .noteRollout, .noteRun, .noteReboot, .bind, .unbind: break
+        case .explain, .setUpdateStatus, .noteRun, .noteReboot, .bind, .unbind: break
         }
     }
 
@@ -135,7 +135,7 @@ extension Controller.Decision {
     fileprivate var isRoutine: Bool {
         switch self {
         case .assign, .release, .explain, .bind, .unbind: true
-        case .noteRollout, .noteRun, .revert, .noteReboot: false
+        case .setUpdateStatus, .noteRun, .revert, .noteReboot: false
         }
     }
 
@@ -145,7 +145,7 @@ extension Controller.Decision {
             LogLine(.info, "assigning '\(unit)' to '\(machine)'")
         case .release(let unit, let machine): LogLine(.info, "removing '\(unit)' from '\(machine)'")
         case .explain(let unit, let reason?): LogLine(.info, "'\(unit)' is pending: \(reason)")
-        case .noteRollout(let unit, let status?):
+        case .setUpdateStatus(let unit, let status?):
             LogLine(.info, "rolling update of '\(unit)': \(status.summary)")
         case .revert(let unit, _, _, let status):
             LogLine(.warning, "rolling back '\(unit)' to its previous unit file: \(status.reason)")
@@ -156,7 +156,7 @@ extension Controller.Decision {
                     + (request.keepsUnits ? "may be changed" : "is drained and may reboot"))
         case .bind(let binding):
             LogLine(.info, "'\(binding.unit)' keeps the \(binding.volume) on '\(binding.machine)'")
-        case .explain, .noteRollout, .noteRun, .noteReboot, .unbind: nil
+        case .explain, .setUpdateStatus, .noteRun, .noteReboot, .unbind: nil
         }
     }
 }

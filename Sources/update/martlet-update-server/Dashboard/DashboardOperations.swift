@@ -175,7 +175,7 @@ final class DashboardOperations {
     }
 
     private func plan(
-        _ request: DashboardAction.Rollout, as caller: Caller,
+        _ request: DashboardAction.RolloutOptions, as caller: Caller,
         else then: @escaping Completion<JSON>,
         _ next: @escaping (RolloutPlan, [BundleFile]) -> Void
     ) {

@@ -6,13 +6,13 @@ internal import Wire
 
 /// Follows a rolling update until all instances are updated, or it pauses, stops or is rolled back.
 ///
-/// Without a timeout, the wait ends `Limits.rollout` after its start or after the last image pull.
-package struct RolloutWait {
+/// Without a timeout, the wait ends `Limits.rollingUpdate` after its start or after the last image pull.
+package struct RollingUpdateWait {
     private let change: UnitChange
     private let hash: UInt64
     private let hasTimeout: Bool
-    private var state = ClusterView.RolloutState.unknown
-    private var progress: RolloutProgress
+    private var state = ClusterView.RollingUpdateState.unknown
+    private var progress: RollingUpdateProgress
     private var hasEnded = false
     /// When a failing health check is worth a warning; nil after one, until the update advances.
     private var warningDue: Instant?
@@ -23,18 +23,18 @@ package struct RolloutWait {
         self.change = change
         hash = (change.new ?? UnitWish()).hash
         hasTimeout = timeout != nil
-        progress = RolloutProgress(of: change.name, hash, ClusterView())
+        progress = RollingUpdateProgress(of: change.name, hash, ClusterView())
         warningDue = now + Limits.slowCheck
-        deadline = now + (timeout ?? Limits.rollout)
+        deadline = now + (timeout ?? Limits.rollingUpdate)
     }
 
     /// Returns a warning if an instance is slow to pass its health check.
     package mutating func step(_ view: ClusterView, at now: Instant) -> String? {
         let before = progress.summary
-        progress = RolloutProgress(of: change.name, hash, view)
-        state = view.rolloutState(of: change.name, hash)
+        progress = RollingUpdateProgress(of: change.name, hash, view)
+        state = view.rollingUpdateState(of: change.name, hash)
         pull = ImagePull(of: change.name, view)
-        if pull != nil, !hasTimeout { deadline = now + Limits.rollout }
+        if pull != nil, !hasTimeout { deadline = now + Limits.rollingUpdate }
         switch state {
         case .running: hasEnded = false
         case .unknown: hasEnded = (change.isNoOp ? progress.active : progress.done) == progress.all
