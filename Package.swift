@@ -167,10 +167,10 @@ let package = Package(
         library("host/BootSlots", ["Base"]),
         library("host/ReleaseBundle", ["CTLS", "CZstd", "Base"]),
         library("host/ImageFormat", ["ReleaseBundle", "CZstd", "Wire", "Base"]),
-        library("host/Offers", ["UnitFiles", "Wire", "Base"]),
+        library("host/ServiceRegistration", ["UnitFiles", "Wire", "Base"]),
         library("host/UnitFiles", ["Containers", "Base"]),
         library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
-        library("host/Probes", ["Offers", "Fetch", "EventLoop", "Base"]),
+        library("host/Probes", ["ServiceRegistration", "Fetch", "EventLoop", "Base"]),
         library(
             "host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "TLS", "CExpat", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
@@ -185,7 +185,7 @@ let package = Package(
         library("cluster/NetworkModel", ["UnitFiles", "Wire", "Base"]),
         library(
             "cluster/NetworkAllocation",
-            ["ClusterModel", "NetworkModel", "Offers", "UnitFiles", "Wire", "Base"]),
+            ["ClusterModel", "NetworkModel", "ServiceRegistration", "UnitFiles", "Wire", "Base"]),
         library("cluster/ClusterModel", ["NetworkModel", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/ClusterOperations",
@@ -194,8 +194,8 @@ let package = Package(
             "cluster/ImageCatalog", ["ClusterModel", "Containers", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/IngressModel",
-            ["ClusterModel", "NetworkModel", "Offers", "UnitFiles", "Wire", "Base"]),
-        library("cluster/IngressKeys", ["Offers", "TLS", "CTLS", "Wire", "Base"]),
+            ["ClusterModel", "NetworkModel", "ServiceRegistration", "UnitFiles", "Wire", "Base"]),
+        library("cluster/IngressKeys", ["ServiceRegistration", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),
@@ -215,14 +215,16 @@ let package = Package(
             [
                 "ImageCatalog",
                 "IngressModel",
-                "NetworkModel", "ClusterModel", "Volumes", "Offers", "UnitFiles", "Prometheus",
+                "NetworkModel", "ClusterModel", "Volumes", "ServiceRegistration", "UnitFiles",
+                "Prometheus",
                 "Wire", "Base",
             ]),
         library(
             "cluster/Plans",
             [
                 "Readiness",
-                "IngressModel", "NetworkModel", "Offers", "ClusterModel", "Placement", "Records",
+                "IngressModel", "NetworkModel", "ServiceRegistration", "ClusterModel", "Placement",
+                "Records",
                 "UnitFiles", "Volumes", "Wire", "Base",
             ]),
         library(
@@ -314,20 +316,22 @@ let package = Package(
             ["Catalog", "Balance", "NetworkModel", "UnitFiles", "Wire", "Base"]),
         library(
             "discovery/Ingress",
-            ["HostNetwork", "IngressModel", "NetworkModel", "Offers", "Wire", "Base"]),
+            ["HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration", "Wire", "Base"]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
         library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
             "discovery/TemplateFiles",
             [
-                "Templates", "Catalog", "Offers", "DNS", "CDNS", "TOML", "Client", "Daemon",
+                "Templates", "Catalog", "ServiceRegistration", "DNS", "CDNS", "TOML", "Client",
+                "Daemon",
                 "EventLoop", "Wire", "Base",
             ]),
         library(
             "discovery/DiscoveryConfig",
             [
                 "HostNetwork", "NetworkModel", "UnitFiles",
-                "Balance", "DNS", "Offers", "DaemonMain", "Daemon", "EventLoop", "Base",
+                "Balance", "DNS", "ServiceRegistration", "DaemonMain", "Daemon", "EventLoop",
+                "Base",
                 argumentParser,
             ]),
         program(
@@ -336,7 +340,8 @@ let package = Package(
                 "Ingress", "IngressKeys", "IngressModel",
                 "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
-                "Names", "DNS", "Offers", "SystemdBus", "Probes", "KeysAPI", "GatewayAPI",
+                "Names", "DNS", "ServiceRegistration", "SystemdBus", "Probes", "KeysAPI",
+                "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "ClusterModel", "Wire", "Base",
                 "Balance", "Fetch",
                 "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
@@ -358,7 +363,10 @@ let package = Package(
             ]),
         library(
             "scheduler/Fleet",
-            ["Plans", "ClusterModel", "Prometheus", "Offers", "UnitFiles", "Wire", "Base"]),
+            [
+                "Plans", "ClusterModel", "Prometheus", "ServiceRegistration", "UnitFiles", "Wire",
+                "Base",
+            ]),
         library(
             "scheduler/Compose",
             ["NetworkModel", "Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
@@ -380,7 +388,7 @@ let package = Package(
                 "Leading", "NetworkModel", "UserOperations", "Prometheus", "ClusterOperations",
                 "Fetch",
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
-                "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "Offers",
+                "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "ServiceRegistration",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
                 "Diagnostics", "Tunnels",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
@@ -439,7 +447,10 @@ let package = Package(
             ]),
         library(
             "provision/Join",
-            ["ClusterModel", "Client", "EventLoop", "Offers", "TLS", "UnitFiles", "Wire", "Base"]),
+            [
+                "ClusterModel", "Client", "EventLoop", "ServiceRegistration", "TLS", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library(
             "provision/Takeover",
             ["Join", "Installer", "ClusterModel", "NetworkModel", "EventLoop", "Base"]),
@@ -513,14 +524,16 @@ let package = Package(
             [
                 "ClusterModel", "ClusterOperations", "HostNetwork", "Daemon", "UnitFiles",
                 "ClusterQueries", "NetworkModel",
-                "CommandBase", "Balance", "Catalog", "DNS", "Offers", "TemplateFiles", "Templates",
+                "CommandBase", "Balance", "Catalog", "DNS", "ServiceRegistration", "TemplateFiles",
+                "Templates",
                 "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/IngressCommands",
             [
                 "IngressModel", "IngressKeys", "ClusterModel", "ClusterOperations",
-                "ClusterQueries", "CommandBase", "NetworkModel", "Offers", "Records", "UnitFiles",
+                "ClusterQueries", "CommandBase", "NetworkModel", "ServiceRegistration", "Records",
+                "UnitFiles",
                 "EventLoop", "TLS", "Wire", "Base", argumentParser,
             ]),
         library(
@@ -577,7 +590,7 @@ let package = Package(
             [
                 "UpdateSimulation", "UpdateEngine", "Leading", "Compose", "Projects",
                 "RolloutEngine", "Plans",
-                "Membership", "VolumeControl", "Problems", "NetworkModel", "Offers",
+                "Membership", "VolumeControl", "Problems", "NetworkModel", "ServiceRegistration",
                 "ClusterModel", "Simulation", "Scheduling", "Placement", "Records", "UnitFiles",
                 "Volumes", "Wire", "Base",
             ]),
@@ -598,13 +611,14 @@ let package = Package(
             "NetworkTests",
             [
                 "HostNetwork", "NetworkAllocation", "NetworkModel", "ClusterModel", "Problems",
-                "Catalog", "Names", "DNS", "Offers", "UnitFiles", "Wire", "Base",
+                "Catalog", "Names", "DNS", "ServiceRegistration", "UnitFiles", "Wire", "Base",
             ]),
         tests(
             "IngressTests",
             [
                 "Ingress", "IngressModel", "IngressKeys", "HostNetwork", "NetworkModel",
-                "ClusterModel", "Problems", "Plans", "Offers", "UnitFiles", "TLS", "Wire", "Base",
+                "ClusterModel", "Problems", "Plans", "ServiceRegistration", "UnitFiles", "TLS",
+                "Wire", "Base",
             ]),
         tests("BaseTests", ["Base"]),
         tests("WireTests", ["Wire", "StoreWire", "CProtobuf", "Base"]),
@@ -637,7 +651,7 @@ let package = Package(
         tests("CatalogTests", ["Catalog", "Wire", "Base"]),
         tests("DNSTests", ["DNS", "Base"]),
         tests("NamesTests", ["Names", "Catalog", "DNS", "Wire", "Base"]),
-        tests("OffersTests", ["Offers", "Wire", "Base"]),
+        tests("ServiceRegistrationTests", ["ServiceRegistration", "Wire", "Base"]),
         tests("FetchTests", ["Fetch", "HTTP", "EventLoop", "Base"]),
         tests("BalanceTests", ["Balance", "Wire", "Base"]),
         tests("RelayTests", ["Relay", "EventLoop", "Base"]),

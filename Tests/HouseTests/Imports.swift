@@ -11,7 +11,8 @@ enum Layers {
     static let pure: Set = [
         "Base", "StoreWire", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog",
         "KeysAPI",
-        "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
+        "GatewayAPI", "Names", "ServiceRegistration", "Balance", "Templates", "UnitFiles",
+        "Placement",
         "Readiness",
         "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Compose", "Store", "RPC", "Client",
         "Passwords",

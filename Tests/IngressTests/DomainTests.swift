@@ -2,8 +2,8 @@ import Base
 import ClusterModel
 import IngressModel
 import NetworkModel
-import Offers
 import Plans
+import ServiceRegistration
 import Testing
 import UnitFiles
 import Wire

@@ -1,5 +1,5 @@
 import Base
-import Offers
+import ServiceRegistration
 import Testing
 import UnitFiles
 

@@ -7,8 +7,8 @@ internal import EventLoop
 internal import IngressKeys
 internal import IngressModel
 internal import NetworkModel
-internal import Offers
 internal import Records
+internal import ServiceRegistration
 internal import TLS
 internal import Wire
 

@@ -7,8 +7,8 @@ package import CommandBase
 internal import EventLoop
 internal import IngressModel
 internal import NetworkModel
-internal import Offers
 internal import Records
+internal import ServiceRegistration
 internal import Wire
 
 package struct IngressRenewVerb: Verb {

@@ -4,7 +4,7 @@ internal import Client
 internal import ClusterQueries
 internal import CommandBase
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 internal import Wire
 
 /// Reads the service catalog as DNS sees it: the registered instances, and the registrator and

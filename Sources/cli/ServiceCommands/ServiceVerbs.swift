@@ -5,7 +5,7 @@ internal import Client
 package import CommandBase
 internal import Glibc
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 internal import Wire
 
 package struct ServiceNoun: ParsableCommand {

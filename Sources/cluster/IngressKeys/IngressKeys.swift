@@ -6,7 +6,7 @@
 /// Invariants:
 /// - What is stored and given to haproxy is PEM that was written here, never the text that was read.
 ///
-/// Imports: `Offers`, `TLS`, `CTLS`, `Wire`, `Base`. Never: the store, files, clocks.
+/// Imports: `ServiceRegistration`, `TLS`, `CTLS`, `Wire`, `Base`. Never: the store, files, clocks.
 internal import Base
 internal import CTLS
 package import TLS

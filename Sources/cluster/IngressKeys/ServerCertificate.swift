@@ -1,5 +1,5 @@
 package import Base
-internal import Offers
+internal import ServiceRegistration
 package import TLS
 package import Wire
 

@@ -1,5 +1,5 @@
 package import Base
-internal import Offers
+internal import ServiceRegistration
 package import Wire
 
 /// Finds the certificate that a host is served with.

@@ -1,7 +1,7 @@
 internal import Base
 package import ClusterModel
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 internal import Wire
 
 /// Everything in the cluster that has a claim to a domain.

@@ -1,7 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import NetworkModel
-package import Offers
+package import ServiceRegistration
 internal import UnitFiles
 package import Wire
 

@@ -1,7 +1,7 @@
 package import Base
 package import ClusterModel
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 package import Wire
 
 /// How one domain is doing.

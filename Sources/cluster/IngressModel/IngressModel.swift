@@ -15,8 +15,8 @@
 /// - A machine does not cease to be an ingress machine because it is offline.
 /// - No sequence of failures, crashes and requests exceeds Let's Encrypt's limits for one name.
 ///
-/// Imports: `ClusterModel`, `NetworkModel`, `Offers`, `UnitFiles`, `Wire`, `Base`. Never: the store,
-/// files, clocks, keys.
+/// Imports: `ClusterModel`, `NetworkModel`, `ServiceRegistration`, `UnitFiles`, `Wire`, `Base`.
+/// Never: the store, files, clocks, keys.
 package import Base
 
 package enum IngressLimits {

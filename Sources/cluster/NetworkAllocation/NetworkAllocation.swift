@@ -9,7 +9,8 @@
 /// - A subnet or address changes only if the range no longer contains it.
 /// - Every transaction is conditional on the plan that it was computed from.
 ///
-/// Imports: `ClusterModel`, `NetworkModel`, `Offers`, `Wire`, `Base`. Never: the store, clocks.
+/// Imports: `ClusterModel`, `NetworkModel`, `ServiceRegistration`, `Wire`, `Base`. Never: the
+/// store, clocks.
 package import Base
 package import ClusterModel
 internal import NetworkModel

@@ -1,7 +1,7 @@
 internal import ClusterModel
 internal import IngressModel
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 internal import UnitFiles
 internal import Wire
 

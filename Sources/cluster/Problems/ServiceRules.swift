@@ -1,7 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 internal import Wire
 
 /// Compares each service's healthy instances with those that it needs.

@@ -2,8 +2,8 @@
 ///
 /// `Flags` declares the settings, and `Options` holds their parsed values.
 ///
-/// Imports: `Balance`, `DNS`, `Offers`, `DaemonMain`, `Daemon`, `EventLoop`, `Base`, the argument
-/// parser. Never: a socket.
+/// Imports: `Balance`, `DNS`, `ServiceRegistration`, `DaemonMain`, `Daemon`, `EventLoop`, `Base`,
+/// the argument parser. Never: a socket.
 package import Daemon
 internal import DaemonMain
 

@@ -5,7 +5,7 @@ internal import Daemon
 package import DaemonMain
 package import EventLoop
 package import HostNetwork
-package import Offers
+package import ServiceRegistration
 
 package struct Flags: ParsableArguments {
     @OptionGroup var store: StoreFlags

@@ -10,13 +10,13 @@
 /// - haproxy's files alone describe what it serves. Its commands only spare a reload.
 /// - A host is sent to the instances of its own namespace only.
 ///
-/// Imports: `HostNetwork`, `IngressModel`, `NetworkModel`, `Offers`, `Wire`, `Base`. Never: sockets,
-/// files, clocks, keys, the store.
+/// Imports: `HostNetwork`, `IngressModel`, `NetworkModel`, `ServiceRegistration`, `Wire`, `Base`.
+/// Never: sockets, files, clocks, keys, the store.
 package import Base
 package import HostNetwork
 internal import IngressModel
 package import NetworkModel
-internal import Offers
+internal import ServiceRegistration
 package import Wire
 
 package struct IngressState: Sendable {

@@ -1,6 +1,6 @@
 internal import Catalog
 internal import Client
-internal import Offers
+internal import ServiceRegistration
 internal import Wire
 
 /// Follows the service catalog as DNS sees it: the registered instances, and the registrator and

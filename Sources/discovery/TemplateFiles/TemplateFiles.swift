@@ -12,6 +12,6 @@
 /// - Nothing is written before all data is loaded, or if the file is already up to date.
 /// - A pending reload survives a restart: a marker file next to the target records it.
 ///
-/// Imports: `Templates`, `Catalog`, `Offers`, `DNS`, `CDNS`, `TOML`, `Client`, `Daemon`,
+/// Imports: `Templates`, `Catalog`, `ServiceRegistration`, `DNS`, `CDNS`, `TOML`, `Client`, `Daemon`,
 /// `EventLoop`, `Wire`, `Base`, the C library. Never: the template language, HTTP.
 internal import Templates

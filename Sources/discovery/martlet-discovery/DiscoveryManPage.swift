@@ -1,7 +1,7 @@
 import ArgumentParser
 import DiscoveryConfig
-import Offers
 import Roff
+import ServiceRegistration
 
 /// The man page martlet-discovery(8). Its options come from the flags and from `ServiceOption`.
 enum DiscoveryManPage {

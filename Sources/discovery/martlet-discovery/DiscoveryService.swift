@@ -5,8 +5,8 @@ import DaemonMain
 import DiscoveryConfig
 import EventLoop
 import HTTP
-import Offers
 import Prometheus
+import ServiceRegistration
 import SystemdBus
 
 /// Starts and stops the parts of martlet-discovery.

@@ -13,9 +13,9 @@
 /// - DNS and routes keep working from the last known catalog while the store is unavailable.
 /// - It never starts or stops a unit that provides a service.
 ///
-/// Imports: the discovery libraries, `Offers`, `Probes`, `SystemdBus`, `HTTP`, `Client`, `Wire`,
-/// `DaemonMain`, `Daemon`, `Roff`, `EventLoop`, `Base`, the argument parser, the C library.
-/// Never: the store's or the scheduler's internals.
+/// Imports: the discovery libraries, `ServiceRegistration`, `Probes`, `SystemdBus`, `HTTP`,
+/// `Client`, `Wire`, `DaemonMain`, `Daemon`, `Roff`, `EventLoop`, `Base`, the argument parser, the
+/// C library. Never: the store's or the scheduler's internals.
 import ArgumentParser
 import DaemonMain
 import DiscoveryConfig

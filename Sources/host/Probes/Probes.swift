@@ -5,12 +5,13 @@
 /// - `then` is called once per probe, in a later loop iteration.
 /// - A finished probe leaves no connection or process behind.
 ///
-/// Imports: `Offers`, `Fetch`, `EventLoop`, `Base`, the C library. Never: what to probe, and when.
+/// Imports: `ServiceRegistration`, `Fetch`, `EventLoop`, `Base`, the C library. Never: what to
+/// probe, and when.
 internal import Base
 package import EventLoop
 internal import Fetch
 internal import Glibc
-package import Offers
+package import ServiceRegistration
 
 package final class Prober {
     package typealias Then = (_ complaint: String?) -> Void

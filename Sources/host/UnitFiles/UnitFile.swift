@@ -13,7 +13,7 @@ package struct UnitFile: Equatable, Sendable {
     package private(set) var settings: [Setting] = []
     package private(set) var faults: [UnitFault] = []
 
-    /// How many healthy instances the unit's services need; 0 if it offers none.
+    /// How many healthy instances the unit's services need; 0 if it declares none.
     package var serviceMinimum: Int {
         Dictionary(grouping: settings.filter(\.isServiceOption), by: \.section).values.map {
             max(1, $0.last { $0.key == "Minimum" }.flatMap { Int($0.value) } ?? 1)

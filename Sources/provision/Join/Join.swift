@@ -18,8 +18,8 @@
 /// - Every attempt starts from the files on disk, and every step can be repeated.
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.
 ///
-/// Imports: `Client` and `Offers` for key names, `EventLoop` for addresses, `TLS`, `UnitFiles`, `Wire`,
-/// `Base`. Never: files, sockets, clocks.
+/// Imports: `Client` and `ServiceRegistration` for key names, `EventLoop` for addresses, `TLS`,
+/// `UnitFiles`, `Wire`, `Base`. Never: files, sockets, clocks.
 package enum Join {
     package static let storePeerPort: UInt16 = 2380
     package static let storeClientPort: UInt16 = 2390

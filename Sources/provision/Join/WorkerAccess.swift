@@ -1,7 +1,7 @@
 internal import Base
 internal import Client
 internal import ClusterModel
-internal import Offers
+internal import ServiceRegistration
 internal import UnitFiles
 package import Wire
 

@@ -11,6 +11,6 @@
 /// - A metadata value may be a string, as fleet documented, or an object, as fleet required.
 /// - Metadata for an unknown machine is rejected; fleet stored it forever.
 ///
-/// Imports: `ClusterModel`, `Plans`, `Prometheus`, `Offers`, `UnitFiles`, `Wire`, `Base`.
-/// Never: `HTTP`, `Client`, clocks.
+/// Imports: `ClusterModel`, `Plans`, `Prometheus`, `ServiceRegistration`, `UnitFiles`, `Wire`,
+/// `Base`. Never: `HTTP`, `Client`, clocks.
 internal import Wire

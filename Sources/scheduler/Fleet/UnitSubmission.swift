@@ -1,5 +1,5 @@
 internal import ClusterModel
-internal import Offers
+internal import ServiceRegistration
 package import UnitFiles
 package import Wire
 

@@ -8,7 +8,7 @@ import Glibc
 import HostNetwork
 import Ingress
 import NetworkModel
-import Offers
+import ServiceRegistration
 import Wire
 
 /// Keeps haproxy as `IngressState` wants it, orders certificates, and holds the floating address.

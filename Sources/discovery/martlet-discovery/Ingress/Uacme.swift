@@ -6,7 +6,7 @@ import Ingress
 import IngressKeys
 import IngressModel
 import NetworkModel
-import Offers
+import ServiceRegistration
 import TLS
 import Wire
 

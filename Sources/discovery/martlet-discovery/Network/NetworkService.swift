@@ -6,7 +6,7 @@ import DiscoveryConfig
 import EventLoop
 import HostNetwork
 import NetworkModel
-import Offers
+import ServiceRegistration
 import Wire
 
 /// Keeps the kernel's tunnels and rules as `HostNetwork` wants them. They stay when it stops.

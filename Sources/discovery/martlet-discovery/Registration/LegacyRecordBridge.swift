@@ -2,7 +2,7 @@ import Base
 import Client
 import Daemon
 import EventLoop
-import Offers
+import ServiceRegistration
 import Wire
 
 /// Bridges the catalog and registrator or SkyDNS keys in the v2 tree: it exports this machine's

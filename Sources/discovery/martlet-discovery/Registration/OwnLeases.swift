@@ -1,5 +1,5 @@
 import Daemon
-import Offers
+import ServiceRegistration
 
 /// Makes and recognises this daemon's lease IDs. They derive from the machine's address, which tells
 /// it from a clone, and records from an earlier address stay in the store until they are rewritten.

@@ -5,7 +5,7 @@ import Daemon
 import EventLoop
 import Glibc
 import HTTP
-import Offers
+import ServiceRegistration
 import Wire
 
 /// The HTTP API for local programs, on a Unix socket. Any process that can open the socket is

@@ -3,8 +3,8 @@ import Client
 import Daemon
 import DiscoveryConfig
 import EventLoop
-import Offers
 import Probes
+import ServiceRegistration
 import Wire
 
 /// Registers this machine's services, from systemd units and from manual registrations, and runs
@@ -98,7 +98,7 @@ final class ServiceRegistrar {
         publisher.suspend()
         node.addresses[0] = address
         publisher.set(SystemKeys.nodes + Array(node.name.utf8), node.encoded)
-        change { offers, _, wall in offers.move(to: address, wall: wall) }
+        change { services, _, wall in services.move(to: address, wall: wall) }
         if isWaitingFor.isEmpty, !hasNameConflict { publisher.resume() }
     }
 
@@ -152,7 +152,7 @@ final class ServiceRegistrar {
 
     private func runDueProbes() {
         var probes: [LocalServices.Probe] = []
-        change { offers, now, _ in probes = offers.takeDueProbes(at: now) }
+        change { services, now, _ in probes = services.takeDueProbes(at: now) }
         for probe in probes {
             prober.probe(probe) { [weak self] complaint in
                 self?.change { $0.recordProbe(probe.id, complaint, at: $1, wall: $2) }
@@ -219,7 +219,9 @@ final class ServiceRegistrar {
             return instance == nil ? publisher.missed(SystemKeys.services + Array(id.utf8)) : ()
         }
         previousRecords.insert(id)
-        if let instance { change { offers, _, wall in offers.restore(id, instance, wall: wall) } }
+        if let instance {
+            change { services, _, wall in services.restore(id, instance, wall: wall) }
+        }
     }
 
     private func markLoaded(_ source: String) {
@@ -258,7 +260,7 @@ final class ServiceRegistrar {
         let unit = words[1]
         appliedRequests[key] = value.map { _ in unit }
         switch words[0] {
-        case "drain": change { offers, _, wall in offers.drain(unit, value != nil, wall: wall) }
+        case "drain": change { services, _, wall in services.drain(unit, value != nil, wall: wall) }
         case "offer": registerManually(unit, value)
         default:
             log.warning(

@@ -1,7 +1,7 @@
 import Base
 import Daemon
 import EventLoop
-import Offers
+import ServiceRegistration
 import SystemdBus
 
 /// Watches systemd's units and reads their `[X-Service]` sections. It never starts or stops a unit.
@@ -39,12 +39,12 @@ final class UnitWatcher {
 
     init(
         on loop: Loop, _ log: Log,
-        onServices onOffers: @escaping (String, [ServiceRegistration]) -> Void,
+        onServices: @escaping (String, [ServiceRegistration]) -> Void,
         onState: @escaping (String, UnitState) -> Void, onLoaded onWhole: @escaping () -> Void
     ) {
         self.loop = loop
         self.log = log
-        self.onServices = onOffers
+        self.onServices = onServices
         self.onState = onState
         self.onLoaded = onWhole
         guard SystemdBus.isHere else {

@@ -2,9 +2,9 @@ import Base
 import Client
 import Daemon
 import EventLoop
-import Offers
 import Placement
 import Probes
+import ServiceRegistration
 import UnitFiles
 import Wire
 

@@ -1,6 +1,6 @@
 import Base
 import ClusterModel
-import Offers
+import ServiceRegistration
 import Simulation
 import UnitFiles
 import UpdateSimulation

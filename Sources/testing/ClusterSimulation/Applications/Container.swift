@@ -1,4 +1,4 @@
-import Offers
+import ServiceRegistration
 import UnitFiles
 
 /// What podman, systemd and discovery read in a unit's file.

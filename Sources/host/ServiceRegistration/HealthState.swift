@@ -52,24 +52,25 @@ package struct HealthState: Equatable, Sendable {
 
     /// Records a probe result: nil for success, otherwise the reason for the failure.
     package mutating func record(
-        _ complaint: String?, _ probeSettings: ProbeSettings, at now: Instant,
+        _ failure: String?, _ probeSettings: ProbeSettings, at now: Instant,
         _ generator: inout SeededGenerator
     ) {
         probeCount += 1
         due = now + delay(probeSettings, &generator)
-        let isWell = complaint == nil
-        guard isWell != (condition == .healthy) else {
+        let hasPassed = failure == nil
+        guard hasPassed != (condition == .healthy) else {
             contraryResults = 0
-            if let complaint { reason = complaint }
+            if let failure { reason = failure }
             return
         }
         contraryResults += 1
         let needed =
-            condition == .starting && isWell ? 1 : isWell ? probeSettings.rise : probeSettings.fall
+            condition == .starting && hasPassed
+            ? 1 : hasPassed ? probeSettings.rise : probeSettings.fall
         guard contraryResults >= needed else { return }
         contraryResults = 0
-        condition = isWell ? .healthy : .failing
-        reason = complaint ?? ""
+        condition = hasPassed ? .healthy : .failing
+        reason = failure ?? ""
     }
 
     /// The delay until the next probe, with 10% jitter. A starting instance is probed sooner, with

@@ -28,7 +28,7 @@ package struct ServiceSections {
     package private(set) var faults: [Fault] = []
 
     /// The maximum size of a file in bytes; a larger one is ignored.
-    package static let limit = Limits.text
+    package static let limit = Limits.fileSize
 
     private struct Section {
         var title: String
@@ -81,38 +81,42 @@ package struct ServiceSections {
     }
 
     private mutating func finish(_ section: Section) {
-        var offer = section.service
-        guard offer.domains.isEmpty || offer.transport == .tcp else {
+        var registration = section.service
+        guard registration.domains.isEmpty || registration.transport == .tcp else {
             return report("Domain= needs a TCP port", at: section.place)
         }
-        if section.hasAutomaticPort, offer.port == 0 {
-            if ServiceRegistration.isName(offer.name) { declared.append(offer) }
+        if section.hasAutomaticPort, registration.port == 0 {
+            if ServiceRegistration.isName(registration.name) { declared.append(registration) }
             return
         }
-        offer.containerPort = container[section.title].flatMap { UInt16($0) } ?? 0
-        if offer.containerPort > 0 || offer.isPortless, offer.address.isEmpty {
-            offer.containerAddress = container["Address"] ?? ""
+        registration.containerPort = container[section.title].flatMap { UInt16($0) } ?? 0
+        if registration.containerPort > 0 || registration.isPortless, registration.address.isEmpty {
+            registration.containerAddress = container["Address"] ?? ""
         }
-        if !section.hasCheck, offer.transport == .udp || offer.isPortless { offer.check = .none }
-        if offer.check == .container { offer.probeSettings = .container }
-        let why: String?
-        if offer.port == 0, !offer.isPortless {
-            why = "[\(section.title)] has no Port="
-        } else if offer.isPortless, let option = offer.optionThatNeedsPort {
-            why = "\(option) in [\(section.title)] cannot be combined with Port=none"
-        } else if !ServiceRegistration.isName(offer.name) {
-            why = "'\(offer.name)' is not a valid service name; set Name="
-        } else if services.contains(where: { $0.name == offer.name && $0.port == offer.port }) {
-            let port = offer.isPortless ? "without a port" : "on port \(offer.port)"
-            why = "service '\(offer.name)' is already declared \(port)"
+        if !section.hasCheck, registration.transport == .udp || registration.isPortless {
+            registration.check = .none
+        }
+        if registration.check == .container { registration.probeSettings = .container }
+        let reason: String?
+        if registration.port == 0, !registration.isPortless {
+            reason = "[\(section.title)] has no Port="
+        } else if registration.isPortless, let option = registration.optionThatNeedsPort {
+            reason = "\(option) in [\(section.title)] cannot be combined with Port=none"
+        } else if !ServiceRegistration.isName(registration.name) {
+            reason = "'\(registration.name)' is not a valid service name; set Name="
+        } else if services.contains(where: {
+            $0.name == registration.name && $0.port == registration.port
+        }) {
+            let port = registration.isPortless ? "without a port" : "on port \(registration.port)"
+            reason = "service '\(registration.name)' is already declared \(port)"
         } else {
-            why =
-                services.count < Limits.offers
-                ? nil : "a unit can declare at most \(Limits.offers) services"
+            reason =
+                services.count < Limits.servicesPerUnit
+                ? nil : "a unit can declare at most \(Limits.servicesPerUnit) services"
         }
-        if let why { return report(why, at: section.place) }
-        services.append(offer)
-        declared.append(offer)
+        if let reason { return report(reason, at: section.place) }
+        services.append(registration)
+        declared.append(registration)
     }
 
     private mutating func report(_ message: String, at place: (file: String, line: Int)) {
@@ -123,8 +127,9 @@ package struct ServiceSections {
     // MARK: Lines
 
     private mutating func read(_ file: String, _ text: [UInt8]) {
-        guard text.count <= Limits.text else {
-            let message = "the file is larger than \(Limits.text) bytes, and declares no services"
+        guard text.count <= Limits.fileSize else {
+            let message =
+                "the file is larger than \(Limits.fileSize) bytes, and declares no services"
             return report(message, at: (file, 1))
         }
         var (current, isContainer) = (Int?.none, false)
@@ -155,17 +160,17 @@ package struct ServiceSections {
     private mutating func set(
         _ line: String, of index: Int, _ place: (file: String, line: Int)
     ) {
-        var complaint: String? = "expected 'Option=value'"
+        var failure: String? = "expected 'Option=value'"
         if let (key, value) = UnitLines.assignment(line) {
             if key == "Port", value == HostPorts.automatic {
                 sections[index].hasAutomaticPort = true
                 return
             }
-            complaint = sections[index].service.set(key, UnitName.expand(value, of: unit))
+            failure = sections[index].service.set(key, UnitName.expand(value, of: unit))
             if key == "Check" { sections[index].hasCheck = true }
         }
-        guard let complaint else { return }
+        guard let failure else { return }
         sections[index].isBroken = true
-        report(complaint, at: place)
+        report(failure, at: place)
     }
 }

@@ -13,8 +13,8 @@ package struct LeaseOwner: Equatable, Sendable {
     }
 
     /// A new lease ID, from any random number.
-    package func lease(_ generator: UInt64) -> Int64 {
-        Int64(prefix | generator & LeaseOwner.serialMask | 1)
+    package func lease(_ random: UInt64) -> Int64 {
+        Int64(prefix | random & LeaseOwner.serialMask | 1)
     }
 
     /// Whether a record with this lease belongs to this daemon or, without a lease, to no one.

@@ -43,8 +43,10 @@ package enum Check: Equatable, Sendable {
         case "ttl" where rest.isEmpty: self = .ttl
         case "container" where text == "container": self = .container
         case "http", "https":
-            guard let look = HTTPCheck(rest, isSecure: text.hasPrefix("https")) else { return nil }
-            self = .http(look)
+            guard let request = HTTPCheck(rest, isSecure: text.hasPrefix("https")) else {
+                return nil
+            }
+            self = .http(request)
         case "dns" where !rest.isEmpty && rest.utf8.count <= 253 && !rest.contains(" "):
             self = .dns(rest)
         case "exec" where rest.hasPrefix("/"):

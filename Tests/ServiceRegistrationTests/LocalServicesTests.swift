@@ -1,57 +1,57 @@
 import Base
-import Offers
+import ServiceRegistration
 import Testing
 import Wire
 
 /// A machine whose clock and units the test moves.
 private struct Machine {
-    var offers = LocalServices(
+    var services = LocalServices(
         Host(machine: "m1", address: "10.0.0.1", zone: "east"),
         generator: SeededGenerator(seed: 1, name: "test"))
     var now = Instant.zero
-    var board: [String: Instance] = [:]
+    var catalog: [String: Instance] = [:]
 
     mutating func unit(_ name: String, _ text: String, _ state: UnitState = .up) {
         let read = ServiceSections([("/etc/\(name)", Array(text.utf8))], unit: name)
         #expect(read.faults.isEmpty)
-        offers.declare(name, read.services, at: now, wall: now)
+        services.declare(name, read.services, at: now, wall: now)
         self.state(name, state)
     }
 
     mutating func state(_ name: String, _ state: UnitState) {
-        offers.setState(name, state, at: now, wall: now)
-        turn()
+        services.setState(name, state, at: now, wall: now)
+        publish()
     }
 
-    /// All that is due is looked at; who is named here is not well.
-    mutating func look(_ sick: String...) {
-        now = max(now, offers.nextDue)
-        for probe in offers.takeDueProbes(at: now) {
-            let isSick = sick.contains { probe.id.hasPrefix($0) }
-            offers.recordProbe(probe.id, isSick ? "it is ill" : nil, at: now, wall: now)
+    /// Runs the probes that are due. Those of the named services fail.
+    mutating func probe(_ failing: String...) {
+        now = max(now, services.nextDue)
+        for probe in services.takeDueProbes(at: now) {
+            let isFailing = failing.contains { probe.id.hasPrefix($0) }
+            services.recordProbe(probe.id, isFailing ? "it is ill" : nil, at: now, wall: now)
         }
-        turn()
+        publish()
     }
 
-    mutating func turn() {
-        for change in offers.takeChanges() { board[change.id] = change.instance }
+    mutating func publish() {
+        for change in services.takeChanges() { catalog[change.id] = change.instance }
     }
 
-    func condition(_ id: String) -> ServiceCondition? { board[id]?.condition }
+    func condition(_ id: String) -> ServiceCondition? { catalog[id]?.condition }
 }
 
-@Suite struct OffersTests {
+@Suite struct LocalServicesTests {
     private var machine = Machine()
     private let id = "web/m1/web.service/80"
 
     @Test mutating func servicesFollowTheMachinesAddress() {
         machine.unit("web.service", "[X-Service]\nName=web\nPort=80\n")
         machine.unit("db.service", "[X-Service]\nName=db\nPort=81\nAddress=10.0.0.9\n")
-        machine.look()
-        machine.offers.move(to: "10.0.0.2", wall: machine.now)
-        machine.turn()
-        #expect(machine.board[id]?.address == "10.0.0.2" && machine.condition(id) == .healthy)
-        #expect(machine.board["db/m1/db.service/81"]?.address == "10.0.0.9")
+        machine.probe()
+        machine.services.move(to: "10.0.0.2", wall: machine.now)
+        machine.publish()
+        #expect(machine.catalog[id]?.address == "10.0.0.2" && machine.condition(id) == .healthy)
+        #expect(machine.catalog["db/m1/db.service/81"]?.address == "10.0.0.9")
     }
 
     @Test func aDaemonKnowsItsOwnLeases() {
@@ -63,141 +63,144 @@ private struct Machine {
         #expect(one.owns(0) && one.lease(2) != one.lease(4))
     }
 
-    @Test mutating func whoLeavesWaitsForItsCallersAndNotForLong() throws {
+    @Test mutating func drainingWaitsForConnectionsUntilItsTimeout() throws {
         machine.unit(
             "web.service", "[X-Service]\nPort=80\nDrain=3s\n[X-Service b]\nPort=81\nDrain=1s")
-        #expect(machine.offers.connectionDrain(of: "other.service", at: machine.now) == nil)
-        let early = try #require(machine.offers.connectionDrain(of: "web.service", at: machine.now))
+        #expect(machine.services.connectionDrain(of: "other.service", at: machine.now) == nil)
+        let early = try #require(
+            machine.services.connectionDrain(of: "web.service", at: machine.now))
         #expect(
             early.isFinished(
                 at: machine.now + .milliseconds(500), isPublished: true, connections: nil))
-        machine.look()
-        let farewell = try #require(
-            machine.offers.connectionDrain(of: "web.service", at: machine.now))
-        #expect(farewell.ports == [80, 81])
-        for (milliseconds, isKnown, callers, isOver) in [
+        machine.probe()
+        let drain = try #require(
+            machine.services.connectionDrain(of: "web.service", at: machine.now))
+        #expect(drain.ports == [80, 81])
+        for (milliseconds, isPublished, connections, isOver) in [
             (0, true, 0, false), (500, true, 0, true), (500, false, 0, false),
             (2_999, true, 1, false), (2_999, true, nil, false), (3_000, false, nil, true),
         ] as [(UInt64, Bool, Int?, Bool)] {
             let now = machine.now + .milliseconds(milliseconds)
             #expect(
-                farewell.isFinished(at: now, isPublished: isKnown, connections: callers) == isOver)
+                drain.isFinished(at: now, isPublished: isPublished, connections: connections)
+                    == isOver)
         }
         machine.state("web.service", .down)
-        #expect(machine.offers.connectionDrain(of: "web.service", at: machine.now) == nil)
+        #expect(machine.services.connectionDrain(of: "web.service", at: machine.now) == nil)
         machine.unit("dns.service", "[X-Service]\nPort=53\nProtocol=udp")
-        #expect(machine.offers.connectionDrain(of: "dns.service", at: machine.now)?.ports == [])
+        #expect(machine.services.connectionDrain(of: "dns.service", at: machine.now)?.ports == [])
     }
 
-    @Test mutating func isOfferedWhileItsUnitIsUpAndWell() {
+    @Test mutating func aServiceIsRegisteredWhileItsUnitIsUp() {
         machine.unit("web.service", "[X-Service]\nPort=80\nTags=a b", .down)
-        #expect(machine.board.isEmpty)
+        #expect(machine.catalog.isEmpty)
         machine.state("web.service", .up)
         #expect(machine.condition(id) == .starting)
-        machine.look()
+        machine.probe()
         #expect(machine.condition(id) == .healthy)
-        #expect(machine.board[id]?.tags == ["a", "b"])
-        #expect(machine.board[id]?.zone == "east")
+        #expect(machine.catalog[id]?.tags == ["a", "b"])
+        #expect(machine.catalog[id]?.zone == "east")
         machine.state("web.service", .leaving)
         #expect(machine.condition(id) == .draining)
         machine.state("web.service", .down)
-        #expect(machine.board.isEmpty)
-        #expect(machine.offers.nextDue == .never)
+        #expect(machine.catalog.isEmpty)
+        #expect(machine.services.nextDue == .never)
     }
 
-    @Test mutating func itTakesSomeLooksToChangeOnesMind() {
+    @Test mutating func healthChangesOnlyAtItsThresholds() {
         machine.unit("web.service", "[X-Service]\nPort=80\nRise=2\nFall=3")
-        machine.look()
-        for _ in 1...2 { machine.look("web") }
+        machine.probe()
+        for _ in 1...2 { machine.probe("web") }
         #expect(machine.condition(id) == .healthy)
-        machine.look()
-        for _ in 1...3 { machine.look("web") }
+        machine.probe()
+        for _ in 1...3 { machine.probe("web") }
         #expect(machine.condition(id) == .failing)
-        #expect(machine.board[id]?.reason == "it is ill")
-        machine.look()
+        #expect(machine.catalog[id]?.reason == "it is ill")
+        machine.probe()
         #expect(machine.condition(id) == .failing)
-        machine.look()
+        machine.probe()
         #expect(machine.condition(id) == .healthy)
-        #expect(machine.board[id]?.reason == "")
+        #expect(machine.catalog[id]?.reason == "")
     }
 
-    @Test mutating func looksKeepTheirDistance() {
+    @Test mutating func probesKeepTheirInterval() {
         machine.unit("web.service", "[X-Service]\nPort=80\nCheckInterval=10s")
-        for _ in 1...2 { machine.look() }
+        for _ in 1...2 { machine.probe() }
         for _ in 1...20 {
             let before = machine.now
-            machine.look()
+            machine.probe()
             let pause = machine.now.since(before)
             #expect(pause >= .seconds(9) && pause <= .seconds(11))
         }
     }
 
-    @Test mutating func whoStartsIsLookedAtSoon() {
+    @Test mutating func aStartingInstanceIsProbedSooner() {
         machine.unit("web.service", "[X-Service]\nPort=80\nFall=100")
-        for _ in 1...4 { machine.look("web") }
+        for _ in 1...4 { machine.probe("web") }
         #expect(machine.now < Instant.zero + .seconds(1))
         #expect(machine.condition(id) == .starting)
     }
 
-    @Test mutating func twoUnitsMayOfferTheSame() {
+    @Test mutating func twoUnitsMayRegisterOneService() {
         machine.unit("a.service", "[X-Service]\nName=web\nPort=81\nCheck=none")
         machine.unit("b.service", "[X-Service]\nName=web\nPort=82\nCheck=none")
-        #expect(machine.board.keys.sorted() == ["web/m1/a.service/81", "web/m1/b.service/82"])
+        #expect(machine.catalog.keys.sorted() == ["web/m1/a.service/81", "web/m1/b.service/82"])
         machine.state("a.service", .down)
-        #expect(machine.board.keys.sorted() == ["web/m1/b.service/82"])
+        #expect(machine.catalog.keys.sorted() == ["web/m1/b.service/82"])
     }
 
     @Test mutating func drainsOverARestart() {
         machine.unit("web.service", "[X-Service]\nPort=80\nCheck=none")
-        machine.offers.drain("web.service", true, wall: machine.now)
-        machine.turn()
+        machine.services.drain("web.service", true, wall: machine.now)
+        machine.publish()
         #expect(machine.condition(id) == .draining)
         machine.state("web.service", .down)
         machine.state("web.service", .up)
         #expect(machine.condition(id) == .draining)
-        machine.offers.drain("web.service", false, wall: machine.now)
-        machine.turn()
+        machine.services.drain("web.service", false, wall: machine.now)
+        machine.publish()
         #expect(machine.condition(id) == .healthy)
     }
 
-    @Test mutating func aFormerLifeIsBelievedUntilALookSaysOtherwise() {
-        machine.offers.restore(
+    @Test mutating func aPreviousRecordHoldsUntilAProbeContradictsIt() {
+        machine.services.restore(
             id, Instance(service: "web", condition: .healthy, since: 7), wall: machine.now)
         machine.unit("web.service", "[X-Service]\nPort=80")
         #expect(machine.condition(id) == .healthy)
-        #expect(machine.board[id]?.since == 7)
-        // After a restart of the unit it is not.
+        #expect(machine.catalog[id]?.since == 7)
+        // After a restart of the unit, the old record is no longer trusted.
         machine.state("web.service", .down)
         machine.state("web.service", .up)
         #expect(machine.condition(id) == .starting)
     }
 
-    @Test mutating func aFormerLifeMayBeHeardOfLate() {
+    @Test mutating func aPreviousRecordMayBeRestoredLate() {
         machine.unit("web.service", "[X-Service]\nPort=80")
         #expect(machine.condition(id) == .starting)
-        machine.offers.restore(id, Instance(service: "web"), wall: machine.now)
-        machine.turn()
+        machine.services.restore(id, Instance(service: "web"), wall: machine.now)
+        machine.publish()
         #expect(machine.condition(id) == .healthy)
     }
 
     @Test mutating func anotherPortIsAnotherRecord() {
         machine.unit("web.service", "[X-Service]\nPort=80\nCheck=none")
         machine.unit("web.service", "[X-Service]\nPort=81\nCheck=none")
-        #expect(machine.board.keys.sorted() == ["web/m1/web.service/81"])
+        #expect(machine.catalog.keys.sorted() == ["web/m1/web.service/81"])
     }
 
-    @Test mutating func aProgramMaySpeakForItself() {
+    @Test mutating func aProgramMayReportItsOwnHealth() {
         machine.unit("web.service", "[X-Service]\nPort=80\nCheck=ttl\nCheckInterval=10s")
         #expect(machine.condition(id) == .starting)
         let now = machine.now
-        let isKnown = machine.offers.recordReport(from: "web.service", nil, at: now, wall: now)
-        let isOther = machine.offers.recordReport(from: "other.service", nil, at: now, wall: now)
-        #expect(isKnown && !isOther)
-        machine.turn()
+        let isPublished = machine.services.recordReport(
+            from: "web.service", nil, at: now, wall: now)
+        let isOther = machine.services.recordReport(from: "other.service", nil, at: now, wall: now)
+        #expect(isPublished && !isOther)
+        machine.publish()
         #expect(machine.condition(id) == .healthy)
-        // Its time is not shortened by chance: who speaks in time is heard.
-        #expect(machine.offers.nextDue == now + .seconds(10))
-        for _ in 1...3 { machine.look("web") }
+        // Jitter does not shorten the interval, so a report that is on time counts.
+        #expect(machine.services.nextDue == now + .seconds(10))
+        for _ in 1...3 { machine.probe("web") }
         #expect(machine.condition(id) == .failing)
     }
 }

@@ -13,11 +13,11 @@ package struct ConnectionDrain: Equatable, Sendable {
     /// - Parameters:
     ///   - isPublished: whether the draining state has reached the store.
     ///   - connections: open connections on its ports; nil if they cannot be counted.
-    package func isFinished(at now: Instant, isPublished isKnown: Bool, connections callers: Int?)
+    package func isFinished(at now: Instant, isPublished: Bool, connections: Int?)
         -> Bool
     {
         let time = now.since(startedAt)
-        let isEmpty = callers == 0 || callers == nil && !wasHealthy
-        return time >= timeout || isKnown && isEmpty && time >= Limits.notice
+        let isEmpty = connections == 0 || connections == nil && !wasHealthy
+        return time >= timeout || isPublished && isEmpty && time >= Limits.drainPropagation
     }
 }

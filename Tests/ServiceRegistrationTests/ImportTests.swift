@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import Offers
+@testable import ServiceRegistration
 
 @Suite struct ImportTests {
     private func key(_ path: String, _ value: String) -> TreeNode {

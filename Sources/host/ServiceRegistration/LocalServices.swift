@@ -72,8 +72,8 @@ package struct LocalServices: Equatable, Sendable {
         self.generator = generator
     }
 
-    package func id(of offer: ServiceRegistration, _ unit: String) -> String {
-        "\(offer.name)/\(host.machine)/\(unit)/\(offer.port)"
+    package func id(of registration: ServiceRegistration, _ unit: String) -> String {
+        "\(registration.name)/\(host.machine)/\(unit)/\(registration.port)"
     }
 
     // MARK: Events
@@ -88,17 +88,18 @@ package struct LocalServices: Equatable, Sendable {
 
     /// Replaces a unit's services; an empty list deregisters them all.
     package mutating func declare(
-        _ name: String, _ offers: [ServiceRegistration], at now: Instant, wall: Instant
+        _ name: String, _ registrations: [ServiceRegistration], at now: Instant, wall: Instant
     ) {
         var unit = units[name] ?? Unit()
         var entries: [String: Entry] = [:]
-        for offer in offers {
-            let id = id(of: offer, name)
-            if let old = unit.entries[id], old.service.check == offer.check {
+        for registration in registrations {
+            let id = id(of: registration, name)
+            if let old = unit.entries[id], old.service.check == registration.check {
                 entries[id] = old
-                entries[id]?.service = offer
+                entries[id]?.service = registration
             } else {
-                entries[id] = Entry(service: offer, health: initialHealth(offer, id, at: now))
+                entries[id] = Entry(
+                    service: registration, health: initialHealth(registration, id, at: now))
                 entries[id]?.published = unit.entries[id]?.published
             }
             unitOf[id] = name
@@ -113,12 +114,12 @@ package struct LocalServices: Equatable, Sendable {
         publish(name, wall)
     }
 
-    private func initialHealth(_ offer: ServiceRegistration, _ id: String, at now: Instant)
+    private func initialHealth(_ registration: ServiceRegistration, _ id: String, at now: Instant)
         -> HealthState
     {
-        let due = offer.check == .ttl ? now + offer.probeSettings.interval : now
+        let due = registration.check == .ttl ? now + registration.probeSettings.interval : now
         return HealthState(
-            !offer.check.needsProbe
+            !registration.check.needsProbe
                 ? .healthy : previousRecords[id]?.condition == .healthy ? .healthy : .starting,
             at: due)
     }
@@ -195,13 +196,13 @@ package struct LocalServices: Equatable, Sendable {
 
     /// Records a probe result: nil for success, otherwise the reason for the failure.
     package mutating func recordProbe(
-        _ id: String, _ complaint: String?, at now: Instant, wall: Instant
+        _ id: String, _ failure: String?, at now: Instant, wall: Instant
     ) {
         guard let name = unitOf[id], var entry = units[name]?.entries[id] else { return }
         var probeSettings = entry.service.probeSettings
         // A TTL report takes effect at once, and the next is due after a full interval.
         if entry.service.check == .ttl { (probeSettings.rise, probeSettings.fall) = (1, 1) }
-        entry.health.record(complaint, probeSettings, at: now, &generator)
+        entry.health.record(failure, probeSettings, at: now, &generator)
         if entry.service.check == .ttl { entry.health.wait(until: now + probeSettings.interval) }
         units[name]?.entries[id] = entry
         publish(name, wall)
@@ -209,10 +210,10 @@ package struct LocalServices: Equatable, Sendable {
 
     /// Records a unit's own health report for its `ttl` checks. Returns false if it has none.
     package mutating func recordReport(
-        from name: String, _ complaint: String?, at now: Instant, wall: Instant
+        from name: String, _ failure: String?, at now: Instant, wall: Instant
     ) -> Bool {
         let own = units[name]?.entries.filter { $0.value.service.check == .ttl }.keys.sorted() ?? []
-        for id in own { recordProbe(id, complaint, at: now, wall: wall) }
+        for id in own { recordProbe(id, failure, at: now, wall: wall) }
         return !own.isEmpty
     }
 
@@ -227,15 +228,15 @@ package struct LocalServices: Equatable, Sendable {
     /// The draining that must finish before the unit stops; nil if it is down or has no services.
     package func connectionDrain(of name: String, at now: Instant) -> ConnectionDrain? {
         guard let unit = units[name], unit.state != .down, !unit.entries.isEmpty else { return nil }
-        let offers = unit.entries.values.map(\.service)
+        let registrations = unit.entries.values.map(\.service)
         return ConnectionDrain(
-            startedAt: now, timeout: offers.map(\.drain).max() ?? Limits.drain,
-            ports: offers.filter { $0.transport == .tcp }.map(\.port).sorted(),
+            startedAt: now, timeout: registrations.map(\.drain).max() ?? Limits.drain,
+            ports: registrations.filter { $0.transport == .tcp }.map(\.port).sorted(),
             wasHealthy: unit.entries.values.contains { $0.health.condition == .healthy })
     }
 
-    private func address(of offer: ServiceRegistration) -> String {
-        offer.address.isEmpty ? host.address : offer.address
+    private func address(of registration: ServiceRegistration) -> String {
+        registration.address.isEmpty ? host.address : registration.address
     }
 
     private mutating func publish(_ name: String, _ wall: Instant) {
@@ -253,15 +254,18 @@ package struct LocalServices: Equatable, Sendable {
     }
 
     private func instance(_ entry: Entry, _ unit: String, _ facts: Unit) -> Instance {
-        let offer = entry.service
-        let goes = facts.isDrained || facts.state == .leaving
+        let registration = entry.service
+        let isDraining = facts.isDrained || facts.state == .leaving
         return Instance(
-            service: offer.name, machine: host.machine, unit: unit, address: address(of: offer),
-            port: UInt32(offer.port), transport: offer.transport,
-            condition: goes ? .draining : entry.health.condition, tags: offer.tags,
-            weight: offer.weight, priority: offer.priority,
-            zone: offer.zone.isEmpty ? host.zone : offer.zone, labels: offer.labels,
-            reason: goes ? "" : entry.health.reason, minimum: offer.minimum,
-            containerAddress: offer.containerAddress, containerPort: UInt32(offer.containerPort))
+            service: registration.name, machine: host.machine, unit: unit,
+            address: address(of: registration),
+            port: UInt32(registration.port), transport: registration.transport,
+            condition: isDraining ? .draining : entry.health.condition, tags: registration.tags,
+            weight: registration.weight, priority: registration.priority,
+            zone: registration.zone.isEmpty ? host.zone : registration.zone,
+            labels: registration.labels,
+            reason: isDraining ? "" : entry.health.reason, minimum: registration.minimum,
+            containerAddress: registration.containerAddress,
+            containerPort: UInt32(registration.containerPort))
     }
 }

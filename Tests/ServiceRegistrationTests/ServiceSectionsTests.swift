@@ -1,14 +1,14 @@
 import Base
-import Offers
+import ServiceRegistration
 import Testing
 import Wire
 
-@Suite struct UnitTextTests {
+@Suite struct ServiceSectionsTests {
     private func read(_ text: String, unit: String = "web.service") -> ServiceSections {
         ServiceSections([("f", Array(text.utf8))], unit: unit)
     }
 
-    @Test func readsWhatSystemdPassesOver() {
+    @Test func readsTheSectionsThatSystemdIgnores() {
         let text = """
             [Unit]
             Port=1
@@ -44,11 +44,11 @@ import Wire
         let declared = read("[X-Service]\nPort=none\nCheck=container\nCheckInterval=30s").services
         services.declare("web.service", declared, at: now, wall: now)
         services.setState("web.service", .up, at: now, wall: now)
-        func probe(_ complaint: String?) throws -> ServiceCondition? {
+        func probe(_ failure: String?) throws -> ServiceCondition? {
             now = services.nextDue
             let probe = try #require(services.takeDueProbes(at: now).first)
             #expect(probe.readyFile == "/run/martlet-readiness/web.service")
-            services.recordProbe(probe.id, complaint, at: now, wall: now)
+            services.recordProbe(probe.id, failure, at: now, wall: now)
             return services.takeChanges().last?.instance?.condition
         }
         for _ in 0..<50 { #expect(try probe("no") != .failing) }
@@ -95,7 +95,7 @@ import Wire
         ),
         ("[X-Service]\nPort=1\nProt=tcp", "f:3: unknown option 'Prot'; use one of Name, Port,"),
         ("[X-Service]\nPort=1\nMeta.=x", "f:3: invalid value 'x' for Meta.=; expected text"),
-    ]) func saysWhatIsWrong(_ text: String, _ fault: String) {
+    ]) func reportsTheInvalidOption(_ text: String, _ fault: String) {
         let read = read(text + "\n[X-Service other]\nName=other\nPort=9")
         #expect(read.faults.first?.description.hasPrefix(fault) == true)
         // The others go on.
@@ -115,7 +115,7 @@ import Wire
         #expect(checked.count == 8, "\(checked)")
     }
 
-    @Test func offersEachPortOnce() {
+    @Test func declaresEachPortOnce() {
         let read = read("[X-Service]\nPort=1\n[X-Service again]\nPort=1")
         #expect(read.services.count == 1)
         #expect(read.faults.map(\.message) == ["service 'web' is already declared on port 1"])
@@ -134,12 +134,12 @@ import Wire
         ("http:/", 200, "", true), ("http:/", 302, "", true), ("http:/", 500, "", false),
         ("http:/ 404", 404, "", true), ("http:/ 200", 204, "", false),
         ("http:/ body~ok", 200, "it is ok", true), ("http:/ 200 body~ok", 200, "o", false),
-    ]) func judgesAnswers(_ check: String, _ status: Int, _ body: String, _ isWell: Bool) {
+    ]) func judgesAnswers(_ check: String, _ status: Int, _ body: String, _ isHealthy: Bool) {
         guard case .http(let look)? = Check(check) else {
             Issue.record("no check")
             return
         }
-        #expect((look.failure(status: status, body: Array(body.utf8)) == nil) == isWell)
+        #expect((look.failure(status: status, body: Array(body.utf8)) == nil) == isHealthy)
     }
 
     @Test func asksNameServers() {
@@ -178,7 +178,7 @@ import Wire
     }
 }
 
-@Suite struct OldRecordTests {
+@Suite struct LegacyRecordFormatTests {
     private let instance = Instance(
         service: "web", machine: "m1", unit: "web@1.service", address: "10.0.0.1", port: 80,
         weight: 5)
@@ -193,7 +193,9 @@ import Wire
             "/skydns/local/cluster/web/martlet-80-m1-web-1-service",
             #"{"host":"10.0.0.1","port":80,"priority":10,"weight":5}"#
         ),
-    ]) func writesAndPassesOverItsOwn(_ form: LegacyRecordFormat, _ path: String, _ value: String) {
+    ]) func exportedRecordsAreNotImported(
+        _ form: LegacyRecordFormat, _ path: String, _ value: String
+    ) {
         #expect(form.path(of: instance) == path)
         #expect(String(decoding: form.value(of: instance), as: UTF8.self) == value)
         #expect(form.instance(at: path, Array(value.utf8)) == nil)
@@ -204,7 +206,7 @@ import Wire
     }
 
     @Test(arguments: ["", "10.0.0.1", "name:80", "10.0.0.1:0", "10.0.0.1:99999", "{}", "\u{0}:1"])
-    func passesOverWhatIsNoPlace(_ value: String) {
+    func invalidRecordsAreIgnored(_ value: String) {
         for form in [LegacyRecordFormat.registrator(prefix: "s"), .skydns(domain: "s")] {
             #expect(form.instance(at: form.root + "/web/x", Array(value.utf8)) == nil)
         }
