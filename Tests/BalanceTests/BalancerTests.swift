@@ -159,15 +159,15 @@ import Wire
                     open.append(choice.backendID)
                 default:
                     guard !open.isEmpty else { continue }
-                    let seat = open.remove(at: Int(generator.below(UInt64(open.count))))
+                    let number = open.remove(at: Int(generator.below(UInt64(open.count))))
                     if generator.below(3) == 0 {
-                        balancer.failed(seat, at: now)
+                        balancer.failed(number, at: now)
                     } else {
-                        balancer.ended(seat)
+                        balancer.ended(number)
                     }
                 }
             }
-            for seat in open { balancer.ended(seat) }
+            for number in open { balancer.ended(number) }
             #expect(balancer.connections.allSatisfy { $0.open == 0 })
         }
     }

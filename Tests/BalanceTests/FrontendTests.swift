@@ -44,7 +44,7 @@ import Wire
         }
     }
 
-    private static func wish(_ value: String) -> LabelRoute? {
+    private static func labelRoute(_ value: String) -> LabelRoute? {
         LabelRoute.parse("web", value)
     }
 
@@ -52,7 +52,7 @@ import Wire
         for value in [
             "8080", "127.0.0.1:8080,policy=consistent-hash", "127.1.0.1:80", "[::1]:8080",
         ] {
-            #expect(Self.wish(value) == .route(try Frontend(of: "web", value)))
+            #expect(Self.labelRoute(value) == .route(try Frontend(of: "web", value)))
         }
     }
 
@@ -63,8 +63,8 @@ import Wire
         ("127.1:8080", "not a loopback address"),
         ("localhost", "no port"), ("127.1.0.1:0", "no port"), ("8080,policy=x", "invalid value"),
     ])
-    func otherWishesAreRefused(_ value: String, _ words: String) {
-        guard case .refused(let why)? = Self.wish(value) else {
+    func otherLabelsAreRefused(_ value: String, _ words: String) {
+        guard case .refused(let why)? = Self.labelRoute(value) else {
             Issue.record("'\(value)' was granted")
             return
         }
@@ -82,7 +82,7 @@ import Wire
                 words[Int(generator.below(UInt64(words.count)))]
             }.joined()
             if let route = try? Frontend(text) { #expect(!route.address.isEmpty) }
-            _ = Self.wish(text)
+            _ = Self.labelRoute(text)
         }
     }
 

@@ -22,8 +22,8 @@ import Wire
             request.part(list([newcomer.address], at: 5))
         }
         var warnings: [String] = []
-        let book = bench.client.syncEndpoints { warnings.append($0) }
-        defer { book.close() }
+        let sync = bench.client.syncEndpoints { warnings.append($0) }
+        defer { sync.close() }
         bench.run { bench.client.addresses.count == 2 }
         #expect(warnings.count == 1 && warnings[0].contains("\(newcomer.address)"))
         bench.members[0].server.close()
@@ -41,8 +41,8 @@ import Wire
             request.part(list([first, new], at: 6))
             isTold = true
         }
-        let book = bench.client.syncEndpoints { Issue.record("\($0)") }
-        defer { book.close() }
+        let sync = bench.client.syncEndpoints { Issue.record("\($0)") }
+        defer { sync.close() }
         bench.run { isTold && bench.client.addresses.count > 1 }
         #expect(bench.client.addresses == [first, new])
     }

@@ -202,7 +202,7 @@ private final class FakeSessionStore {
     }
 
     /// The server gives the place up when a deadline passes, so no try may have a shorter one.
-    @Test func itsDeadlineIsTheWholePatience() throws {
+    @Test func itsDeadlineIsTheWholeTimeout() throws {
         let bench = Bench(members: 1)
         var deadlines: [UInt32] = []
         bench.members[0].onRequest = {

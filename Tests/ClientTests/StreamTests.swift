@@ -23,9 +23,9 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
         var failure: ClientFailure?
         var watch: Watch?
 
-        init(_ bench: Bench, from revision: Int64 = 0, patience: CallPolicy = .init()) {
+        init(_ bench: Bench, from revision: Int64 = 0, policy: CallPolicy = .init()) {
             watch = bench.client.watch(
-                WatchRequest(key: [1], startRevision: revision), patience,
+                WatchRequest(key: [1], startRevision: revision), policy,
                 onNotice: { [unowned self] in notices.append($0) },
                 onAnswer: { [unowned self] answer in
                     seen += answer.events.compactMap { $0.kv?.modRevision }
@@ -131,7 +131,7 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
 
     @Test func aWatchThatNeverBeginsEndsInTime() {
         let bench = Bench(members: 1)
-        let listener = Listener(bench, patience: CallPolicy(timeout: .milliseconds(50)))
+        let listener = Listener(bench, policy: CallPolicy(timeout: .milliseconds(50)))
         bench.run { listener.failure != nil }
         guard case .timedOut = listener.failure else {
             Issue.record("\(String(describing: listener.failure))")
@@ -139,12 +139,12 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
         }
     }
 
-    @Test func onceBegunItOutlastsItsPatience() {
+    @Test func onceBegunItOutlastsItsTimeout() {
         let bench = Bench(members: 1)
         bench.members[0].onRequest = {
             $0.part(WatchResponse(header: header(4), created: true))
         }
-        let listener = Listener(bench, patience: CallPolicy(timeout: .milliseconds(50)))
+        let listener = Listener(bench, policy: CallPolicy(timeout: .milliseconds(50)))
         _ = bench.loop.run(for: .milliseconds(150)) { false }
         bench.members[0].requests[0].part(events(5))
         bench.run { listener.seen == [5] }
@@ -154,12 +154,12 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
 
 @Suite struct ScanTests {
     private func scan(
-        _ bench: Bench, _ request: RangeRequest, _ patience: CallPolicy = .init()
+        _ bench: Bench, _ request: RangeRequest, _ policy: CallPolicy = .init()
     ) -> (keys: [UInt8], end: Result<RangeResponse, ClientFailure>) {
         var keys: [UInt8] = []
         let end: Result<RangeResponse, ClientFailure> = bench.client.wait { then in
             bench.client.scan(
-                request, patience, onPart: { keys += $0.kvs.map { $0.key[0] } }, then: then)
+                request, policy, onPart: { keys += $0.kvs.map { $0.key[0] } }, then: then)
         }
         return (keys, end)
     }
@@ -192,8 +192,8 @@ private func pairs(_ keys: UInt8...) -> [KeyValue] { keys.map { KeyValue(key: [$
             request.part(RangeResponse(header: header(7), kvs: pairs(2)))
             request.answer(RangeResponse(header: header(7), count: 1))
         }
-        let patience = CallPolicy(timeout: .milliseconds(400), attempt: .milliseconds(20))
-        let (keys, end) = scan(bench, RangeRequest(key: [1], rangeEnd: [9]), patience)
+        let policy = CallPolicy(timeout: .milliseconds(400), attempt: .milliseconds(20))
+        let (keys, end) = scan(bench, RangeRequest(key: [1], rangeEnd: [9]), policy)
         #expect(keys == [1, 2])
         #expect(end.isSuccess)
     }

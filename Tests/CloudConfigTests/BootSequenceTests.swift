@@ -20,7 +20,7 @@ import Testing
     private let known = BootSequence.Event.foundUserData(isNew: false)
 
     @Test func aNewMachineFoundsItsOwnClusterOnlyWithoutUserData() {
-        check([], after: [], .findSource(isPatient: true))
+        check([], after: [], .findSource(waitsLong: true))
         check([], after: [.done], .applyEmpty)
         check([], after: [new, .done], .startUnits)
         check([], after: [known], .applySource(isNew: false))
@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test func aProvisionedMachineAppliesOnlyANewOrPendingSource() {
-        check([\.isProvisioned], after: [], .findSource(isPatient: false))
+        check([\.isProvisioned], after: [], .findSource(waitsLong: false))
         check([\.isProvisioned], after: [new], .applySource(isNew: true))
         check([\.isProvisioned, \.isSourcePending], after: [known], .applySource(isNew: false))
         check([\.isProvisioned, \.isOnlyWritten], after: [known], .applyStored(.firstBoot))
@@ -47,12 +47,12 @@ import Testing
     @Test func anUnconfirmedTrialIsRevertedFirst() {
         check([\.isProvisioned, \.hasTrial], after: [], .revertTrial)
         check([\.isProvisioned, \.hasTrial], after: [.done], .startUnits)
-        check([\.isProvisioned, \.hasTrial], after: [.refused], .findSource(isPatient: false))
+        check([\.isProvisioned, \.hasTrial], after: [.refused], .findSource(waitsLong: false))
         check([\.isProvisioned, \.hasTrial], after: [.failed], .fail(isRetried: true))
     }
 
     @Test func aRetryGivesWayToTheOperator() {
-        check([], .retry, after: [], .findSource(isPatient: false))
+        check([], .retry, after: [], .findSource(waitsLong: false))
         check([\.isProvisioned, \.hasTrial], .superseded, after: [], .skip)
     }
 }

@@ -137,7 +137,7 @@ enum Golden {
 
     static func check(_ name: String, _ text: String) {
         let path = path(name)
-        if let wish = getenv("MARTLET_GOLDEN"), String(cString: wish) == "write" {
+        if let mode = getenv("MARTLET_GOLDEN"), String(cString: mode) == "write" {
             let descriptor = try! Descriptor.create(path, mode: 0o644)
             _ = Descriptor.write(Array(text.utf8), to: descriptor)
             Descriptor.close(descriptor)

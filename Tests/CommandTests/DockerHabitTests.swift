@@ -13,7 +13,8 @@ import Wire
 
     private func store(_ name: String, _ text: String) {
         stage.store.set(
-            SystemKeys.units + Array(name.utf8), UnitWish(text: text, target: .launched).encoded)
+            SystemKeys.units + Array(name.utf8),
+            DesiredUnitRecord(text: text, target: .launched).encoded)
     }
 
     /// Runs a command with the path of a temporary file in place of "FILE".

@@ -14,8 +14,12 @@ struct MachinesReportTests {
         }
         note(SystemKeys.machines, "m1", MachineRecord(id: "1", address: "10.0.0.1"))
         note(SystemKeys.machineMarks, "m2", MachineMark(cordoned: true))
-        note(SystemKeys.units, "web.service", UnitWish(text: "[Service]\n", target: .launched))
-        note(SystemKeys.units, "big.service", UnitWish(text: "[Service]\n", target: .launched))
+        note(
+            SystemKeys.units, "web.service",
+            DesiredUnitRecord(text: "[Service]\n", target: .launched))
+        note(
+            SystemKeys.units, "big.service",
+            DesiredUnitRecord(text: "[Service]\n", target: .launched))
         note(
             SystemKeys.pendingReasons, "big.service", Verdict(reason: "no machine has 9.0 GB free"))
         view.apply(

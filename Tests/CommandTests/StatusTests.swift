@@ -14,7 +14,7 @@ import Wire
     /// Adds a unit, which is assigned to a machine if it has a `state`.
     private func add(_ unit: String, state: String? = nil, reason: String? = nil) {
         let name = Array(unit.utf8)
-        stage.store.set(SystemKeys.units + name, UnitWish(target: .launched).encoded)
+        stage.store.set(SystemKeys.units + name, DesiredUnitRecord(target: .launched).encoded)
         if let reason {
             stage.store.set(SystemKeys.pendingReasons + name, Verdict(reason: reason).encoded)
         }
@@ -50,7 +50,7 @@ import Wire
     @Test func aFinishedJobIsNotPending() {
         add("late.service", reason: "no machine fits")
         add("job.service")
-        let version = UnitReport.version(UnitWish().hash, 0)
+        let version = UnitReport.version(DesiredUnitRecord().hash, 0)
         let record = JobRecord(version: version, through: 1, ended: 1)
         stage.store.set(SystemKeys.jobs + Array("job.service".utf8), record.encoded)
         stage.run("status")

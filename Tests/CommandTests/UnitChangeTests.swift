@@ -20,7 +20,7 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
 
     private func store(_ name: String, _ text: String) {
         stage.store.set(
-            key(SystemKeys.units, name), UnitWish(text: text, target: .launched).encoded)
+            key(SystemKeys.units, name), DesiredUnitRecord(text: text, target: .launched).encoded)
     }
 
     private func place(_ unit: String, on machine: String, _ report: UnitReport) {
@@ -112,7 +112,8 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         stage.store.refusal = { [unowned stage] method, _ in
             if method == .txn, stage.store.transactions.isEmpty {
                 stage.store.set(
-                    key(SystemKeys.units, "a.service"), UnitWish(text: service + "Nice=1\n").encoded
+                    key(SystemKeys.units, "a.service"),
+                    DesiredUnitRecord(text: service + "Nice=1\n").encoded
                 )
             }
             return nil

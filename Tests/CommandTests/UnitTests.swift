@@ -24,7 +24,7 @@ import Wire
             let name = unit + ".service"
             stage.put(
                 SystemKeys.units + Array(name.utf8),
-                UnitWish(text: Self.web, target: .launched).encoded)
+                DesiredUnitRecord(text: Self.web, target: .launched).encoded)
             stage.put(
                 SystemKeys.assignments + Array("\(machine)/\(name)".utf8),
                 Assignment(text: Self.web, target: .running).encoded)
@@ -35,7 +35,7 @@ import Wire
         let late = "late.service"
         stage.put(
             SystemKeys.units + Array(late.utf8),
-            UnitWish(text: Self.web, target: .launched).encoded)
+            DesiredUnitRecord(text: Self.web, target: .launched).encoded)
         stage.put(SystemKeys.pendingReasons + Array(late.utf8), Verdict(reason: "no room").encoded)
         return stage
     }
@@ -75,8 +75,8 @@ import Wire
     @Test func whatIsEverywhereIsNotCounted() throws {
         let stage = stage()
         for (name, options) in [("worker@", ""), ("logs@", "[X-Fleet]\nGlobal=true\n")] {
-            let wish = UnitWish(text: Self.web + options, target: .launched)
-            stage.put(SystemKeys.units + Array("\(name).service".utf8), wish.encoded)
+            let desired = DesiredUnitRecord(text: Self.web + options, target: .launched)
+            stage.put(SystemKeys.units + Array("\(name).service".utf8), desired.encoded)
         }
         #expect(stage.run("unit scale worker@.service 5") == 0, "\(stage.err)")
         #expect(stage.run("unit scale logs@.service 5") == 1)
@@ -137,7 +137,7 @@ import Wire
         let text = Self.web + "[X-Martlet]\nMachineMetadata=zone=east\n"
         stage.put(
             SystemKeys.units + Array("late.service".utf8),
-            UnitWish(text: text, target: .launched).encoded)
+            DesiredUnitRecord(text: text, target: .launched).encoded)
         #expect(stage.run("unit why late") == 0)
         #expect(stage.out.contains("2 machines: 2 not matching MachineMetadata="))
         #expect(stage.run("unit why web") == 0)
@@ -150,7 +150,7 @@ import Wire
 
     @Test func instancesOfACountedTemplateGetNoFileOfTheirOwn() {
         let stage = stage()
-        let spec = UnitWish(text: Self.web + "[X-Martlet]\nCount=2\n", target: .launched)
+        let spec = DesiredUnitRecord(text: Self.web + "[X-Martlet]\nCount=2\n", target: .launched)
         stage.put(SystemKeys.units + Array("shop@.service".utf8), spec.encoded)
         stage.put(
             SystemKeys.pendingReasons + Array("shop@1.service".utf8),
@@ -184,7 +184,7 @@ import Wire
         let text = Self.web + "[X-Martlet]\nCount=2\nMachineMetadata=zone=north\n"
         stage.put(
             SystemKeys.units + Array("shop@.service".utf8),
-            UnitWish(text: text, target: .launched).encoded)
+            DesiredUnitRecord(text: text, target: .launched).encoded)
         stage.put(
             SystemKeys.pendingReasons + Array("shop@1.service".utf8),
             Verdict(reason: "no room").encoded)

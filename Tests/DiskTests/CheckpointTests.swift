@@ -320,7 +320,7 @@ extension MVCC {
         let scratch = Scratch()
         var generator = SeededGenerator(seed: 11, name: "kill")
         for _ in 0..<6 {
-            let told = try run(scratch.path, patience: Int32(generator.below(60)))
+            let told = try run(scratch.path, killAfter: Int32(generator.below(60)))
             let counting = try Counting(Engine(scratch.path, mapBytes: 256 << 20))
             #expect(counting.state.mark.index >= told)
             #expect(counting.state.mark.index % 40 == 0)
@@ -330,7 +330,7 @@ extension MVCC {
 
     /// Starts the child, lets it commit for so many milliseconds after its first mark, and kills
     /// it; the last mark that it told.
-    func run(_ path: String, patience: Int32) throws -> UInt64 {
+    func run(_ path: String, killAfter: Int32) throws -> UInt64 {
         let process = Process()
         process.executableURL = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
         process.arguments = ["--filter", "KillTests", "--testing-library", "swift-testing"]
@@ -344,7 +344,7 @@ extension MVCC {
         var text = ""
         while !text.contains("mark ") { text += try #require(Self.read(file)) }
         var silent = pollfd(fd: -1, events: 0, revents: 0)
-        poll(&silent, 1, patience)
+        poll(&silent, 1, killAfter)
         kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
         while let more = Self.read(file) { text += more }

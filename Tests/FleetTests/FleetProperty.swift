@@ -18,7 +18,8 @@ enum FleetProperty {
         for change in changes where change.key.starts(with: SystemKeys.units) {
             let name = String(decoding: change.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
             precondition(!name.contains("/"), "a unit's name leads out of its folder")
-            guard let value = change.value, let desired = try? UnitWish(decoding: value.span),
+            guard let value = change.value,
+                let desired = try? DesiredUnitRecord(decoding: value.span),
                 desired.text != text
             else { continue }
             checkFile(desired.text)
@@ -55,7 +56,7 @@ enum FleetProperty {
 
     private static let view = {
         var view = ClusterView()
-        let desired = UnitWish(text: text, target: .launched)
+        let desired = DesiredUnitRecord(text: text, target: .launched)
         view.apply(SystemKeys.units + Array("web.service".utf8), desired.encoded)
         let record = MachineRecord(id: "1", address: "10.0.0.1")
         view.apply(SystemKeys.machines + Array("m1".utf8), record.encoded)

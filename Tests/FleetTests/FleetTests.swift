@@ -100,7 +100,7 @@ import Wire
         guard case .write(let changes, _) = plan, let value = changes[0].value else {
             throw Missing()
         }
-        let desired = try UnitWish(decoding: value.span)
+        let desired = try DesiredUnitRecord(decoding: value.span)
         #expect(desired.text == Fixture.web && desired.target == .loaded && desired.restarts == 7)
         #expect(changes[0].key == SystemKeys.units + Array("web.service".utf8))
     }
@@ -223,7 +223,7 @@ private enum Fixture {
     static func note(
         _ view: inout ClusterView, unit: String, _ text: String, _ target: UnitTarget = .inactive
     ) {
-        let desired = UnitWish(text: text, target: target, restarts: 7)
+        let desired = DesiredUnitRecord(text: text, target: target, restarts: 7)
         view.apply(SystemKeys.units + Array(unit.utf8), desired.encoded)
     }
 

@@ -23,27 +23,29 @@ import Wire
     private func view(_ name: String, _ text: String) -> ClusterView {
         var view = ClusterView()
         view.apply(
-            SystemKeys.units + Array(name.utf8), UnitWish(text: text, target: .launched).encoded)
+            SystemKeys.units + Array(name.utf8),
+            DesiredUnitRecord(text: text, target: .launched).encoded)
         return view
     }
 
     @Test(arguments: ["80 tcpx", "80 tcp # web", "80 http:/ 2000", "80 http:/ ok", "80 dns:"])
     func healthChecksThatCannotRunAreRefusedButStayValidWhenStored(check: String) throws {
         let (text, name) = (Self.service + "[X-Martlet]\nHealth=\(check)\n", try UnitName("web"))
-        #expect(UnitSubmission(UnitWish(text: text), as: name).faults.map(\.line) == [4])
+        #expect(UnitSubmission(DesiredUnitRecord(text: text), as: name).faults.map(\.line) == [4])
         var faults: [UnitFault] = []
         _ = UnitSpec(UnitFile(text), of: name, &faults)
         #expect(faults.isEmpty)
     }
 
     @Test func countedInstancesAreChecked() throws {
-        let desired = UnitWish(text: Self.service + "[X-Martlet]\nCount=100\nPorts=800%i\n")
+        let desired = DesiredUnitRecord(
+            text: Self.service + "[X-Martlet]\nCount=100\nPorts=800%i\n")
         let faults = UnitSubmission(desired, as: try UnitName("web@")).faults
         #expect(faults.first?.message.hasPrefix("for 'web@100.service': invalid port") == true)
     }
 
     @Test func anInvalidServiceSectionIsAWarning() throws {
-        let desired = UnitWish(text: Self.service + "[X-Service]\nPort=80\nChek=tcp\n")
+        let desired = DesiredUnitRecord(text: Self.service + "[X-Service]\nPort=80\nChek=tcp\n")
         let submission = UnitSubmission(desired, as: try UnitName("web"))
         #expect(submission.faults.isEmpty && submission.warnings.map(\.line) == [5])
     }

@@ -10,11 +10,11 @@ private final class TestServer {
     var address = Address.unix("")
 
     init(
-        connections: Int = 100, patience: Instant.Span = HTTP.Limits.timeout,
+        connections: Int = 100, timeout: Instant.Span = HTTP.Limits.timeout,
         _ handler: @escaping (Exchange) -> Void
     ) throws {
         let server = Server(
-            on: loop, connections: connections, timeout: patience, handler: handler)
+            on: loop, connections: connections, timeout: timeout, handler: handler)
         address = try server.open(.host("127.0.0.1", port: 0), number: 7)
         self.server = server
     }
@@ -371,7 +371,7 @@ private final class Caller {
     /// A connection that is silent, and one that has begun to ask.
     @Test(arguments: ["", "GET / HTTP/1.1\r\nHost"])
     func whoTakesTooLongIsHungUpOn(_ words: String) throws {
-        let house = try TestServer(patience: .milliseconds(40), Self.echo)
+        let house = try TestServer(timeout: .milliseconds(40), Self.echo)
         let caller = try house.call(words)
         house.turn { caller.hasEnded }
         #expect(caller.bytes.isEmpty)
@@ -383,7 +383,7 @@ private final class Caller {
         "PUT / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n",
     ])
     func whoNeverStopsAskingIsHungUpOn(_ words: String) throws {
-        let house = try TestServer(patience: .milliseconds(40), Self.echo)
+        let house = try TestServer(timeout: .milliseconds(40), Self.echo)
         let caller = try house.call(words)
         house.turn {
             caller.say("x")
@@ -393,7 +393,7 @@ private final class Caller {
     }
 
     @Test func whoDoesNotReadIsHungUpOn() throws {
-        let house = try TestServer(patience: .milliseconds(40)) {
+        let house = try TestServer(timeout: .milliseconds(40)) {
             $0.answer(200, [], [UInt8](repeating: 1, count: 64 << 20))
         }
         let caller = try house.call("")
@@ -448,7 +448,7 @@ extension String {
             "abc", "Connection: close\r\n", "Upgrade: h2c\r\nConnection: Upgrade\r\n", ":", "\0",
             "Expect: 100-continue\r\n", "CONNECT x:1", "Content-Length: 99999999999999999999\r\n",
         ]
-        let house = try TestServer(patience: .milliseconds(20), ServerTests.echo)
+        let house = try TestServer(timeout: .milliseconds(20), ServerTests.echo)
         for _ in 0..<200 {
             let known = generator.below(2) == 0 ? "PUT /a HTTP/1.1\r\nHost: x\r\n" : ""
             let words = (0..<generator.below(12)).map { _ in

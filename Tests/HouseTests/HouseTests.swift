@@ -50,6 +50,10 @@ import Testing
         expectNone(AssertionRule.violations(Tree.sources))
     }
 
+    @Test func identifiersUseStandardTerms() {
+        expectNone(VocabularyRule.violations(Tree.sources + Tree.tests))
+    }
+
     @Test func theLargestTypesDoNotGrow() {
         expectNone(MethodCountRule.violations(Tree.sources))
     }

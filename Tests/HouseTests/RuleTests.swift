@@ -195,6 +195,16 @@ import Testing
         #expect(MethodCountRule.violations(files, limits: ["Renamed": 1]).count == 1)
     }
 
+    @Test(arguments: [
+        ("let patience = 1", 1), ("var routeWishes: Int", 1), ("class HTTPDesk {}", 1),
+        ("func f(seat_id: Int, LeaseBook: Int)", 2), ("let a = b.patienceMs", 0),
+        ("let includesKeys = refuseAttempts()", 0), (#"key("wishes/") // a wish"#, 0),
+    ])
+    func vocabulary(_ code: String, _ count: Int) {
+        #expect(VocabularyRule.violations([file("Sources/base/A/A.swift", code)]).count == count)
+        #expect(VocabularyRule.violations([file("Sources/base/A/FrontDesk.swift", "")]).count == 1)
+    }
+
     @Test func topLevel() {
         let ignored = TopLevelRule.ignored(file(".gitignore", ".build/\n/.martlet/\n"))
         let names = ["Sources", ".build", ".martlet", "Makefile"]

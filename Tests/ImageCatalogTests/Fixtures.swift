@@ -26,7 +26,7 @@ extension ClusterView {
     }
 
     mutating func addUnit(_ name: String, image: String) {
-        apply(.unit(name, UnitWish(text: "[Container]\nImage=\(image)\n")))
+        apply(.unit(name, DesiredUnitRecord(text: "[Container]\nImage=\(image)\n")))
     }
 
     /// Ignores the compares.

@@ -45,9 +45,10 @@ import Wire
     }
 
     private static let users: [ClusterRecord] = [
-        .unit("a:web.service", UnitWish(text: text)),
+        .unit("a:web.service", DesiredUnitRecord(text: text)),
         .unit(
-            "web.service", UnitWish(text: "[X-Martlet]\nImage=localhost/shop@\(blob(10).digest)\n")),
+            "web.service",
+            DesiredUnitRecord(text: "[X-Martlet]\nImage=localhost/shop@\(blob(10).digest)\n")),
         .rollingUpdate(of: "web@.service", RolloutRecord(before: text)),
         .assignment(
             of: "web@1.service", on: "m1", Assignment(text: "[Container]\nImage=shop:%i\n")),

@@ -99,7 +99,8 @@ struct DomainTests {
     }
 
     private func conflicts(
-        _ name: String, _ new: UnitWish, stored: [String: UnitWish], hasSelector: Bool = false
+        _ name: String, _ new: DesiredUnitRecord, stored: [String: DesiredUnitRecord],
+        hasSelector: Bool = false
     ) throws -> (warnings: [String], refusal: String?) {
         let all = stored.mapValues { StoredUnitSpec(KeyValue(value: $0.encoded)) }
         let change = UnitChange(name: try UnitName(name), old: all[name], new: new)
@@ -119,15 +120,15 @@ struct DomainTests {
     }
 
     @Test func aContainersOwnPort80IsNoHostPort() throws {
-        let plain = UnitWish(text: "[Container]\nImage=nginx\n[X-Service]\nPort=80\n")
-        let site = UnitWish(text: plain.text + "Domain=a.test\n")
+        let plain = DesiredUnitRecord(text: "[Container]\nImage=nginx\n[X-Service]\nPort=80\n")
+        let site = DesiredUnitRecord(text: plain.text + "Domain=a.test\n")
         #expect(UnitSpec(site.text, of: try UnitName("web.service")).ports.isEmpty)
         #expect(try conflicts("web.service", site, stored: ["api.service": plain]).refusal == nil)
     }
 
     @Test func aHostPortOfTheIngressIsRefusedUnlessSomeMachinesAreFree() throws {
         let site = IngressCluster.unit("a.test")
-        let proxy = UnitWish(text: "[Container]\nImage=nginx\nPublishPort=443:443\n")
+        let proxy = DesiredUnitRecord(text: "[Container]\nImage=nginx\nPublishPort=443:443\n")
         let stored = ["web.service": site]
         #expect(try conflicts("proxy.service", proxy, stored: [:]).refusal == nil)
         #expect(

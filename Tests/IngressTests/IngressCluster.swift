@@ -32,8 +32,8 @@ struct IngressCluster {
         set(SystemKeys.nodes + name.utf8, NodeRecord(name: name))
     }
 
-    static func unit(_ domains: String, port: Int = 80) -> UnitWish {
-        UnitWish(
+    static func unit(_ domains: String, port: Int = 80) -> DesiredUnitRecord {
+        DesiredUnitRecord(
             text: "[Service]\nExecStart=/bin/web\n[X-Service]\nPort=\(port)\nDomain=\(domains)\n",
             target: .launched)
     }

@@ -72,7 +72,7 @@ struct OrderTests {
         #expect(pauses == [1, 5, 15, 45, 120, 240, 480, 960, 1_440, 1_440])
     }
 
-    /// An impatient operator asks every minute, while orders fail, succeed or end in a crash.
+    /// An operator asks every minute, while orders fail, succeed or end in a crash.
     @Test(arguments: 1...20 as ClosedRange<UInt64>)
     func noHistoryExceedsTheRateLimits(seed: UInt64) {
         var generator = SeededGenerator(seed: seed, name: "orders")

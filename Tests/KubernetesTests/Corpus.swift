@@ -32,7 +32,7 @@ enum Corpus {
 
     /// With MARTLET_GOLDEN=write what is there now becomes what is expected.
     static func expected(_ path: String, _ found: [UInt8]) -> [UInt8]? {
-        if let wish = getenv("MARTLET_GOLDEN"), String(cString: wish) == "write",
+        if let mode = getenv("MARTLET_GOLDEN"), String(cString: mode) == "write",
             let file = fopen(folder + path, "w")
         {
             fwrite(found, 1, found.count, file)

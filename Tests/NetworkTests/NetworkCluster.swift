@@ -71,7 +71,7 @@ struct NetworkCluster {
     mutating func submit(_ unit: String, _ service: String? = "Port=80") {
         put(
             SystemKeys.units + Array(unit.utf8),
-            service.map { UnitWish(text: "[X-Service]\n\($0)\n").encoded })
+            service.map { DesiredUnitRecord(text: "[X-Service]\n\($0)\n").encoded })
         settle()
     }
 

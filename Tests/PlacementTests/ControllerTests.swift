@@ -16,7 +16,7 @@ struct ControllerHarness {
     var machines: [String] = []
     /// "MACHINE/UNIT", in order.
     var work: [(key: String, edition: Edition, target: Placement.Target)] = []
-    var wishes: [(name: String, wish: Controller.DesiredState)] = []
+    var desiredStates: [(name: String, desired: Controller.DesiredState)] = []
     var updateStatuses: [String: RollingUpdateStatus] = [:]
     var runs: [String: Run] = [:]
     var reboots: [String: RebootLocks.Request] = [:]
@@ -57,11 +57,11 @@ struct ControllerHarness {
                 paused: paused ? edition.hash : 0))
     }
 
-    mutating func set(_ name: String, _ wish: Controller.DesiredState?) throws {
+    mutating func set(_ name: String, _ desired: Controller.DesiredState?) throws {
         let unit = try UnitName(name)
-        wishes.removeAll { $0.name == name }
-        if let wish { wishes.append((name, wish)) }
-        let fault = controller.set(unit: unit, wish, at: now)
+        desiredStates.removeAll { $0.name == name }
+        if let desired { desiredStates.append((name, desired)) }
+        let fault = controller.set(unit: unit, desired, at: now)
         try #require(fault == nil, "\(fault!)")
     }
 
@@ -80,8 +80,8 @@ struct ControllerHarness {
         for binding in bindings { controller.set(binding, isStored: true) }
         for (name, run) in runs { controller.remember(run, of: name) }
         for (machine, note) in reboots { controller.set(reboot: note, of: machine, at: now) }
-        for (name, wish) in wishes {
-            _ = controller.set(unit: try UnitName(name), wish, at: now)
+        for (name, desired) in desiredStates {
+            _ = controller.set(unit: try UnitName(name), desired, at: now)
         }
     }
 
@@ -154,11 +154,11 @@ struct ControllerHarness {
         case .noteRun(let unit, let run): runs[unit] = run
         case .noteReboot(let machine, let note): reboots[machine] = note
         case .revert(let unit, let text, let hash, let note):
-            var wish = wishes.first { $0.name == unit }!.wish
-            try #require(wish.edition.hash == hash)
-            wish.edition = Edition(text, restarts: wish.edition.restarts)
+            var desired = desiredStates.first { $0.name == unit }!.desired
+            try #require(desired.edition.hash == hash)
+            desired.edition = Edition(text, restarts: desired.edition.restarts)
             updateStatuses[unit] = note
-            try set(unit, wish)
+            try set(unit, desired)
         }
     }
 
@@ -314,7 +314,7 @@ struct ControllerHarness {
         #expect(town.starts.count == 2, "only the first had it, and once: \(town.starts)")
         let note = try #require(town.updateStatuses[name])
         #expect(note.phase == .reverted && note.before.contains("bad"))
-        #expect(town.wishes[0].wish.edition.text == ControllerHarness.text("v1", count))
+        #expect(town.desiredStates[0].desired.edition.text == ControllerHarness.text("v1", count))
     }
 
     @Test(arguments: [1, 3], [false, true])

@@ -139,13 +139,13 @@ import UnitFiles
 
     // MARK: Leaders
 
-    /// Only the assignment says what it needs: its wish has gone while nobody led.
+    /// Only the assignment says what it needs: its desired state was deleted while there was no leader.
     @Test func aNewLeaderKnowsTheRoomOfWhatNobodyWants() throws {
         var town = ControllerHarness()
         town.add("m1")
         try town.want("a.service", "v1", "Memory=6G")
         try town.settle()
-        town.wishes = []
+        town.desiredStates = []
         try town.changeLeader()
         try town.want("b.service", "v1", "Memory=6G")
         let decisions = town.controller.plan(at: town.now, clock: town.clock)

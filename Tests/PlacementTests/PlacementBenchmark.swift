@@ -8,7 +8,7 @@ import UnitFiles
 /// `MARTLET_BENCHMARK=1 swift test -c release --filter PlacementBenchmark`.
 ///
 /// A decision is what `plan` spends on a unit that was never anywhere: from the queue to the answer that says
-/// where it goes, with the books of who is where. "Told of" is apart: what it takes to take in the wishes.
+/// where it goes, including the record of its assignment. "Told of" is the time to load the desired states.
 /// Neither has files to read, a store to write to, or machines that answer.
 @Suite(.serialized) struct PlacementBenchmark {
     static let isLarge = getenv("MARTLET_BENCHMARK") != nil
@@ -54,7 +54,9 @@ import UnitFiles
         return placement
     }
 
-    private static func wish(_ name: String, _ text: String) throws -> Placement.DesiredState {
+    private static func desiredState(_ name: String, _ text: String) throws
+        -> Placement.DesiredState
+    {
         var faults: [UnitFault] = []
         let file = UnitFile("[Service]\nExecStart=/bin/true\n[X-Martlet]\n" + text)
         let unitSpec = UnitSpec(file, of: try UnitName(name), &faults)
@@ -104,18 +106,18 @@ import UnitFiles
     @Test func plain() throws {
         let before = Self.memory()
         var placement = Self.cluster()
-        let wishes = try [102, 252, 402].map {
-            try Self.wish("u", "CPU=\($0)m\nMemory=\($0 * 4)M")
+        let states = try [102, 252, 402].map {
+            try Self.desiredState("u", "CPU=\($0)m\nMemory=\($0 * 4)M")
         }
         let names = try (0..<Self.units).map { try UnitName("u\($0)") }
         let told = Self.time {
             for (number, name) in names.enumerated() {
-                placement.set(unit: name, wishes[number % 3])
+                placement.set(unit: name, states[number % 3])
             }
         }
         var fill = Fill()
         let spent = place(&placement) { unit, machine in
-            fill.add(machine, wishes[Int(unit.dropFirst().dropLast(8))! % 3].unitSpec)
+            fill.add(machine, states[Int(unit.dropFirst().dropLast(8))! % 3].unitSpec)
         }
         let after = Self.memory()
         let shares = fill.shares
@@ -139,7 +141,7 @@ import UnitFiles
                     "CPU=100m\nMemory=256M\nCount=\(count)\nSpread=zone\nConflicts=s\(number)@*\n"
                     + "MachineMetadata=arch=\(number % 3) disk=\(number % 2)"
                 placement.set(
-                    unit: try UnitName("s\(number)@"), try Self.wish("s\(number)@", text))
+                    unit: try UnitName("s\(number)@"), try Self.desiredState("s\(number)@", text))
             }
         }
         var places: [String: Set<String>] = [:]

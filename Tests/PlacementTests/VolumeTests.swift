@@ -56,7 +56,7 @@ extension ControllerHarness {
         let edition = Edition(ControllerHarness.text("v1", withData), restarts: 0)
         work.append(("\(machine)/\(unit).service", edition, .running))
         conditions["\(machine)/\(unit).service"] = .up
-        wishes.append((unit + ".service", .init(edition, target: .running)))
+        desiredStates.append((unit + ".service", .init(edition, target: .running)))
     }
 }
 

@@ -10,7 +10,7 @@ let twoInstances = service + "[X-Martlet]\nCount=2\n"
 func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(name.utf8) }
 
 func stored(_ text: String, _ target: UnitTarget = .launched) -> StoredUnitSpec {
-    StoredUnitSpec(spec: UnitWish(text: text, target: target), revision: 7)
+    StoredUnitSpec(spec: DesiredUnitRecord(text: text, target: target), revision: 7)
 }
 
 func second(_ number: UInt64) -> Instant { Instant.zero + .seconds(number) }

@@ -14,7 +14,8 @@ import Wire
     init() { view.apply(key(SystemKeys.machines, "m1"), MachineRecord(id: "1").encoded) }
 
     private mutating func goal(
-        _ kind: UnitGoal.Kind, _ name: String, _ desired: UnitWish?, from old: UnitWish? = nil
+        _ kind: UnitGoal.Kind, _ name: String, _ desired: DesiredUnitRecord?,
+        from old: DesiredUnitRecord? = nil
     ) throws -> UnitGoal {
         view.apply(key(SystemKeys.units, name), desired?.encoded)
         let stored = old.map { StoredUnitSpec(spec: $0, revision: 1) }
@@ -35,13 +36,14 @@ import Wire
 
     @Test mutating func startAndRestartWaitForEveryInstance() throws {
         let start = try goal(
-            .started, "w@.service", UnitWish(text: twoInstances, target: .launched))
+            .started, "w@.service", DesiredUnitRecord(text: twoInstances, target: .launched))
         report(1, "active")
         #expect(start.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
         report(2, "active")
         #expect(start.progress(in: view) == .reached("w@.service has 2 instances started"))
         let restart = try goal(
-            .restarted, "w@.service", UnitWish(text: twoInstances, target: .launched, restarts: 1))
+            .restarted, "w@.service",
+            DesiredUnitRecord(text: twoInstances, target: .launched, restarts: 1))
         report(1, "active", restarts: 1)
         #expect(restart.progress(in: view) == .waiting(done: 1, next: "w@2.service"))
         report(2, "failed", restarts: 1)
@@ -53,7 +55,8 @@ import Wire
     }
 
     @Test mutating func stopAndDestroyWaitForEveryInstance() throws {
-        let stop = try goal(.stopped, "w@.service", UnitWish(text: twoInstances, target: .loaded))
+        let stop = try goal(
+            .stopped, "w@.service", DesiredUnitRecord(text: twoInstances, target: .loaded))
         report(1, "inactive")
         report(2, "deactivating")
         #expect(stop.progress(in: view) == .waiting(done: -1, next: "w@2.service"))
@@ -68,7 +71,7 @@ import Wire
 
     @Test(arguments: ["active", "activating"])
     mutating func aUnitInACrashLoopHasNotStarted(active: String) throws {
-        let desired = UnitWish(text: service, target: .launched)
+        let desired = DesiredUnitRecord(text: service, target: .launched)
         let start = try goal(.started, "a.service", desired, from: desired)
         var report = UnitReport(
             active: active, hash: desired.hash, automaticRestarts: 3,
@@ -87,13 +90,14 @@ import Wire
     }
 
     @Test mutating func aCrashLoopOfTheOldFileDoesNotFailAStart() throws {
-        let start = try goal(.started, "a.service", UnitWish(text: service, target: .launched))
+        let start = try goal(
+            .started, "a.service", DesiredUnitRecord(text: service, target: .launched))
         view.place("a.service", UnitReport(active: "active", hash: 1, crashLoopSince: 5))
         #expect(start.progress(in: view) == .waiting(done: 0, next: "a.service"))
     }
 
     @Test mutating func aRollingUpdateJudgesItsOwnCrashLoop() throws {
-        let desired = UnitWish(text: service, target: .launched)
+        let desired = DesiredUnitRecord(text: service, target: .launched)
         let update = try goal(.started, "a.service", desired, from: stored("").spec)
         view.rollingUpdates["a.service"] = RolloutRecord(hash: desired.hash, phase: .spreading)
         view.place("a.service", UnitReport(active: "active", hash: desired.hash, crashLoopSince: 5))
@@ -101,9 +105,10 @@ import Wire
     }
 
     @Test mutating func aChangedFileMustPassItsChecks() throws {
-        let old = UnitWish(text: service, target: .launched)
+        let old = DesiredUnitRecord(text: service, target: .launched)
         let update = try goal(
-            .started, "w@.service", UnitWish(text: twoInstances, target: .launched), from: old)
+            .started, "w@.service", DesiredUnitRecord(text: twoInstances, target: .launched),
+            from: old)
         report(1, "active", health: .well)
         report(2, "active", health: .unproven)
         #expect(update.progress(in: view) == .waiting(done: 1, next: "w@2.service"))

@@ -55,13 +55,13 @@ import Wire
     }
 
     @Test func editsSetTheDesiredState() throws {
-        let edits: [(UnitEdit, UnitWish)] = [
-            (.stop, UnitWish(text: service, target: .loaded, restarts: 1)),
-            (.unload, UnitWish(text: service, target: .inactive)),
-            (.restart, UnitWish(text: service, target: .launched, restarts: 1)),
-            (.scale(3), UnitWish(text: service, target: .launched, count: 3)),
-            (.scale(0), UnitWish(text: service, target: .inactive)),
-            (.update(text: twoInstances), UnitWish(text: twoInstances, target: .loaded)),
+        let edits: [(UnitEdit, DesiredUnitRecord)] = [
+            (.stop, DesiredUnitRecord(text: service, target: .loaded, restarts: 1)),
+            (.unload, DesiredUnitRecord(text: service, target: .inactive)),
+            (.restart, DesiredUnitRecord(text: service, target: .launched, restarts: 1)),
+            (.scale(3), DesiredUnitRecord(text: service, target: .launched, count: 3)),
+            (.scale(0), DesiredUnitRecord(text: service, target: .inactive)),
+            (.update(text: twoInstances), DesiredUnitRecord(text: twoInstances, target: .loaded)),
         ]
         for (edit, desired) in edits {
             #expect(try edit.change(of: template, stored(service, .loaded)).new == desired)

@@ -18,7 +18,7 @@ import Wire
     private func wait(
         _ kind: UnitGoal.Kind, _ changes: [Change], neighbour: [Change] = [], timeout: UInt64? = nil
     ) throws -> String {
-        let spec = UnitWish(text: text, target: .launched, restarts: 1)
+        let spec = DesiredUnitRecord(text: text, target: .launched, restarts: 1)
         let goal = UnitGoal(UnitChange(name: try UnitName("a"), old: nil, new: spec), kind)
         var state = ClusterView()
         state.apply(SystemKeys.machines + Array("m1".utf8), MachineRecord(id: "1").encoded)

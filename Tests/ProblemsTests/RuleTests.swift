@@ -65,7 +65,8 @@ private let unitCases = [
         $0.run(web, on: "m1") { ($0.active, $0.pulling) = ("activating", "web:2") }
     },
     Case("a stopped service is no problem") {
-        $0.view.apply(.unit("web@.service", UnitWish(text: SampleCluster.web, target: .loaded)))
+        $0.view.apply(
+            .unit("web@.service", DesiredUnitRecord(text: SampleCluster.web, target: .loaded)))
         $0.register(web, on: "m1", .draining)
         $0.register("web@2.service", on: "m2", nil)
     },

@@ -17,7 +17,8 @@ struct SampleCluster {
             view.updateRecords[name] = UpdateRecord(version: "1", confirmed: true)
         }
         view.store = StoreReport((1...3).map { SampleCluster.member($0) })
-        view.apply(.unit("web@.service", UnitWish(text: SampleCluster.web, target: .launched)))
+        view.apply(
+            .unit("web@.service", DesiredUnitRecord(text: SampleCluster.web, target: .launched)))
         for number in 1...2 {
             run("web@\(number).service", on: "m\(number)")
             register("web@\(number).service", on: "m\(number)")
@@ -44,7 +45,7 @@ struct SampleCluster {
     }
 
     mutating func submit(_ unit: String, _ text: String = "[Service]\n") {
-        view.apply(.unit(unit, UnitWish(text: text, target: .launched)))
+        view.apply(.unit(unit, DesiredUnitRecord(text: text, target: .launched)))
     }
 
     mutating func run(

@@ -279,7 +279,8 @@ private let job = "[X-Martlet]\nJob=yes"
         try cluster.deploy([T.service("a")])
         let next = T.service("a", "ok 3")
         let key = SystemKeys.rollouts + Array("shop:a.service".utf8)
-        var record = RolloutRecord(hash: UnitWish(text: next.text).hash, phase: .stopped, since: 7)
+        var record = RolloutRecord(
+            hash: DesiredUnitRecord(text: next.text).hash, phase: .stopped, since: 7)
         cluster.put(key, record.encoded)
         try cluster.up([next])
         cluster.run(seconds: 3)

@@ -74,7 +74,8 @@ private typealias T = TestCluster
     @Test func aVolumeThatAnotherUnitNamesIsNotDeleted() throws {
         var cluster = try cluster()
         cluster.put(
-            SystemKeys.units + Array("backup.service".utf8), UnitWish(text: db.text).encoded)
+            SystemKeys.units + Array("backup.service".utf8),
+            DesiredUnitRecord(text: db.text).encoded)
         #expect(throws: (any Error).self) { try ProjectVolumes(of: "shop", cluster.view) }
     }
 }

@@ -167,7 +167,7 @@ struct TestCluster {
         put(SystemKeys.services + "\(name)/m1/\(unit)/80".utf8, isServing ? instance.encoded : nil)
     }
 
-    private mutating func run(_ unit: String, _ spec: UnitWish, isJob: Bool) {
+    private mutating func run(_ unit: String, _ spec: DesiredUnitRecord, isJob: Bool) {
         let version = UnitReport.version(spec.hash, spec.restarts)
         if running[unit]?.version != version { running[unit] = (version, second) }
         stopping[unit] = nil

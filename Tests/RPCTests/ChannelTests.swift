@@ -66,17 +66,17 @@ struct ChannelTests {
             let echo = try Echo(on: loop)
             let channel = channel(on: loop, echo.address)
             defer { channel.close() }
-            let patient = channel.call(.status, timeout: .seconds(60))
+            let persistent = channel.call(.status, timeout: .seconds(60))
             let hasty = channel.call(.status, timeout: .milliseconds(20))
             let never = channel.call(.put, timeout: .milliseconds(0))
             loop.turn { hasty.isOver && never.isOver && echo.cancelled == [2] }
             #expect(hasty.failure?.code == .deadlineExceeded && hasty.failure!.mayHaveRun)
             #expect(never.failure?.code == .deadlineExceeded && !never.failure!.mayHaveRun)
-            #expect(!patient.isOver)
+            #expect(!persistent.isOver)
             #expect(echo.seen[0].deadline > 59_000 && echo.seen[0].deadline <= 60_000)
             echo.end()
-            loop.turn { patient.isOver }
-            #expect(patient.failure == nil)
+            loop.turn { persistent.isOver }
+            #expect(persistent.failure == nil)
         }
     }
 
@@ -125,14 +125,14 @@ struct ChannelTests {
             loop.poll()
             let pauses = Settings { $0.firstPause = .milliseconds(5) }
             let hasty = channel(on: loop, address, pauses)
-            let patient = channel(on: loop, address, pauses, waits: true)
+            let persistent = channel(on: loop, address, pauses, waits: true)
             defer {
                 hasty.close()
-                patient.close()
+                persistent.close()
             }
             let first = hasty.call(.put)
-            let waiting = patient.call(.put, "at last")
-            let limited = patient.call(.put, timeout: .milliseconds(1))
+            let waiting = persistent.call(.put, "at last")
+            let limited = persistent.call(.put, timeout: .milliseconds(1))
             loop.turn { first.isOver && limited.isOver }
             #expect(first.failure?.message == "cannot connect to \(address): connection refused")
             #expect(!first.failure!.mayHaveRun && !limited.failure!.mayHaveRun)

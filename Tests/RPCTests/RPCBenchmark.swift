@@ -44,16 +44,16 @@ import Wire
             var cost: Cost?
             let worker = Worker(on: loop, name: "answers") { 0 }
             let opened = Wakeup(on: loop) {}
-            let desk = SharedState(opened.sender)
-            worker.perform({ _ in answer(on: address, desk) }, then: { cost = $0 })
-            loop.turn { desk.address != nil }
-            let load = try Load(loop, desk.address!, shape)
+            let shared = SharedState(opened.sender)
+            worker.perform({ _ in answer(on: address, shared) }, then: { cost = $0 })
+            loop.turn { shared.address != nil }
+            let load = try Load(loop, shared.address!, shape)
             let start = loop.now
             let done = loop.run(for: .seconds(120)) { load.answered >= shape.requests }
             #expect(done)
             let span = Double(loop.now.since(start).nanoseconds) / 1e9
             load.close()
-            desk.stop()
+            shared.stop()
             loop.turn { cost != nil }
             guard getenv("MARTLET_BENCHMARK") != nil else { return }
             print(
@@ -97,7 +97,7 @@ private final class SharedState: Sendable {
 }
 
 /// The answering side, on its own thread and loop, until it is told to stop.
-private func answer(on address: Address, _ desk: SharedState) -> Cost {
+private func answer(on address: Address, _ shared: SharedState) -> Cost {
     let loop = Loop()
     let server = Server(on: loop, Settings(software: "benchmark/1"))
     var count = 0
@@ -117,7 +117,7 @@ private func answer(on address: Address, _ desk: SharedState) -> Cost {
         server.close()
         loop.stop()
     }
-    desk.open(listener.address, stop.sender)
+    shared.open(listener.address, stop.sender)
     loop.run()
     var usage = rusage()
     // RUSAGE_THREAD, which Glibc shows only to GNU sources.

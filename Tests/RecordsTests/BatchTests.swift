@@ -41,14 +41,14 @@ import Wire
             Self.assign("a.service", to: "m1"), .release("b.service", from: "m2"),
             Self.assign("c.service", to: "m3"),
         ]
-        let seat = Compare(target: .create, key: [1], number: 7)
-        let request = Batch.batches(plan, at: 0)[0].request([seat], marks: ["m1": 5, "m2": 6])
+        let isLeader = Compare(target: .create, key: [1], number: 7)
+        let request = Batch.batches(plan, at: 0)[0].request([isLeader], marks: ["m1": 5, "m2": 6])
         #expect(request.compare.map(\.number) == [7, 5, 0])
         #expect(request.compare.map(\.target) == [.create, .mod, .mod])
         #expect(request.compare[2].key == SystemKeys.machineMarks + Array("m3".utf8))
     }
 
-    /// Else a wish that was taken back would be there again.
+    /// Otherwise a request that was withdrawn would come back.
     @Test func whoIsToldOfItsTurnStillWantsToGoDown() {
         let plan = [Controller.Decision.noteReboot("m1", .init(asked: 1, granted: 2))]
         let request = Batch.batches(plan, at: 0)[0].request([], marks: [:])

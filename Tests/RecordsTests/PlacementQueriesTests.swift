@@ -15,7 +15,7 @@ import Wire
         }
         state.apply(
             SystemKeys.units + Array("db.service".utf8),
-            UnitWish(text: text, target: .launched).encoded)
+            DesiredUnitRecord(text: text, target: .launched).encoded)
         state.apply(
             SystemKeys.assignments + Array("m1/db.service".utf8),
             Assignment(text: text, target: .running).encoded)

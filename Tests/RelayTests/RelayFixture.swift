@@ -27,10 +27,11 @@ final class RelayFixture {
                 let free = targets.indices.filter { !tried.contains($0) }
                 guard !free.isEmpty else { return .wait }
                 next += 1
-                let seat = free[next % free.count]
-                return .connect(ProxyTarget(backendID: seat, address: targets[seat]))
+                let backend = free[next % free.count]
+                return .connect(ProxyTarget(backendID: backend, address: targets[backend]))
             },
-            report: { [weak self] seat, outcome in self?.outcomes.append("\(seat) \(outcome)") })
+            report: { [weak self] backend, outcome in self?.outcomes.append("\(backend) \(outcome)")
+            })
     }
 
     func proxy(_ terms: ProxyOptions) throws -> TCPProxy {

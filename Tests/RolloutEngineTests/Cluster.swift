@@ -54,7 +54,7 @@ struct Cluster {
     mutating func run(_ name: String, _ options: String = "", on machines: [String]) {
         let count = name.contains("@") ? "Count=\(machines.count)\n" : ""
         let text = "[Service]\nExecStart=/bin/true\n[X-Martlet]\n\(count)\(options)\n"
-        view.apply(.unit(name, UnitWish(text: text, target: .launched)))
+        view.apply(.unit(name, DesiredUnitRecord(text: text, target: .launched)))
         for (index, machine) in machines.enumerated() {
             set(name.replacing("@", with: "@\(index + 1)"), on: machine)
         }

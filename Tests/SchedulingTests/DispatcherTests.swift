@@ -20,7 +20,7 @@ private struct DispatcherHarness {
         reply(.grant, .granted(lease: 7, ttl: 5))
         reply(.campaign, .elected(key: [1], token: 3))
         let machine = MachineRecord(id: "2", cpu: 1_000, memory: 1 << 30, listen: "10.0.0.2:2385")
-        let unit = UnitWish(text: "[Service]\nExecStart=/bin/true\n", target: .launched)
+        let unit = DesiredUnitRecord(text: "[Service]\nExecStart=/bin/true\n", target: .launched)
         let pairs = [
             KeyValue(key: Self.machineKey, value: machine.encoded),
             KeyValue(key: SystemKeys.units + Array("a.service".utf8), value: unit.encoded),

@@ -259,23 +259,23 @@ private func at(_ milliseconds: UInt64) -> Moment {
 
 @Suite struct LeaseCheckerTests {
     @Test func wrongListsAreFound() throws {
-        var book = LeaseChecker()
-        book.granted(1, ttl: 2, asked: at(0), at: at(5))
-        book.granted(2, ttl: 2, asked: at(0), at: at(5))
-        try book.check([1, 2], invoked: at(6), "list")
-        #expect(throws: Violation.self) { try book.check([1], invoked: at(6), "list") }
-        #expect(throws: Violation.self) { try book.check([1, 2, 3], invoked: at(6), "list") }
+        var checker = LeaseChecker()
+        checker.granted(1, ttl: 2, asked: at(0), at: at(5))
+        checker.granted(2, ttl: 2, asked: at(0), at: at(5))
+        try checker.check([1, 2], invoked: at(6), "list")
+        #expect(throws: Violation.self) { try checker.check([1], invoked: at(6), "list") }
+        #expect(throws: Violation.self) { try checker.check([1, 2, 3], invoked: at(6), "list") }
         // What came while the list was made may be on it or not.
-        try book.check([1], invoked: at(4), "list")
-        book.revoked(2, at: at(10))
-        try book.check([1, 2], invoked: at(9), "list")
-        try book.check([1], invoked: at(9), "list")
-        #expect(throws: Violation.self) { try book.check([1, 2], invoked: at(11), "list") }
+        try checker.check([1], invoked: at(4), "list")
+        checker.revoked(2, at: at(10))
+        try checker.check([1, 2], invoked: at(9), "list")
+        try checker.check([1], invoked: at(9), "list")
+        #expect(throws: Violation.self) { try checker.check([1, 2], invoked: at(11), "list") }
     }
 
     @Test func endsOfUnknownLeasesAreFound() {
-        var book = LeaseChecker()
-        #expect(throws: Violation.self) { try book.expired(1, at: at(1)) }
+        var checker = LeaseChecker()
+        #expect(throws: Violation.self) { try checker.expired(1, at: at(1)) }
     }
 }
 

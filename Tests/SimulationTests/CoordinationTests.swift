@@ -186,29 +186,29 @@ private func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revisi
 }
 
 @Suite struct LeasePromiseTests {
-    private var book = LeaseChecker()
+    private var checker = LeaseChecker()
 
-    init() { book.granted(1, ttl: 10, asked: at(0), at: at(5)) }
+    init() { checker.granted(1, ttl: 10, asked: at(0), at: at(5)) }
 
     @Test mutating func lostTimeIsFound() throws {
-        book.keptAlive(1, asked: at(3_000), at: at(3_100))
-        try book.checkRemaining(1, 9, invoked: at(4_000), at: at(4_000), "look")
+        checker.keptAlive(1, asked: at(3_000), at: at(3_100))
+        try checker.checkRemaining(1, 9, invoked: at(4_000), at: at(4_000), "look")
         #expect(throws: Violation.self) {
-            try book.checkRemaining(1, 8, invoked: at(4_000), at: at(4_000), "look")
+            try checker.checkRemaining(1, 8, invoked: at(4_000), at: at(4_000), "look")
         }
         // Asked before it was known that the lease was kept alive.
-        try book.checkRemaining(1, 6, invoked: at(3_050), at: at(4_000), "look")
+        try checker.checkRemaining(1, 6, invoked: at(3_050), at: at(4_000), "look")
     }
 
     @Test mutating func aLeaseThatStaysTooLongIsFound() throws {
-        book.renewed(1, at: at(2_000))
-        try book.checkTimelyExpiry(since: .zero, at: at(13_000), allowing: .seconds(1))
+        checker.renewed(1, at: at(2_000))
+        try checker.checkTimelyExpiry(since: .zero, at: at(13_000), allowing: .seconds(1))
         #expect(throws: Violation.self) {
-            try book.checkTimelyExpiry(since: .zero, at: at(13_001), allowing: .seconds(1))
+            try checker.checkTimelyExpiry(since: .zero, at: at(13_001), allowing: .seconds(1))
         }
-        try book.checkTimelyExpiry(since: at(9_000), at: at(13_001), allowing: .seconds(1))
-        book.revoked(1, at: at(13_500))
-        try book.checkTimelyExpiry(since: .zero, at: at(99_000), allowing: .seconds(1))
+        try checker.checkTimelyExpiry(since: at(9_000), at: at(13_001), allowing: .seconds(1))
+        checker.revoked(1, at: at(13_500))
+        try checker.checkTimelyExpiry(since: .zero, at: at(99_000), allowing: .seconds(1))
     }
 
     @Test mutating func manyAtOnceAreRenewedOrNot() throws {

@@ -64,7 +64,7 @@ import Testing
         let scene = Fixture(room: 1 << 20)
         let index = try scene.begin()
         scene.cluster.partitioned = [scene.away.id]
-        for _ in 0...Store::Limits.transferPatience.nanoseconds / 50_000_000 + 2 {
+        for _ in 0...Store::Limits.transferTimeout.nanoseconds / 50_000_000 + 2 {
             scene.cluster.advance(50)
         }
         #expect(scene.leader.store.catchUp.held == nil)

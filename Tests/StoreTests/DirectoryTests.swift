@@ -410,19 +410,19 @@ extension TestMember {
         let node = TestMember()
         node.becomeLeader()
         node.open(2, streamCredit: 500, connectionCredit: 1 << 20)
-        let patient = node.watch("/a", session: 2)
+        let slowWatch = node.watch("/a", session: 2)
         let lazy = node.watch("/a", session: 2)
         node.sets(3_000)
-        #expect(try node.indexes(patient).count < 20)
-        while try node.indexes(patient).count < 3_000 {
-            node.credit(patient, 9_000, session: 2)
+        #expect(try node.indexes(slowWatch).count < 20)
+        while try node.indexes(slowWatch).count < 3_000 {
+            node.credit(slowWatch, 9_000, session: 2)
         }
-        #expect(try node.indexes(patient) == Array(4..<3_004))
+        #expect(try node.indexes(slowWatch) == Array(4..<3_004))
         node.sets(8_000)
-        while try node.indexes(patient).count < 11_000 {
-            node.credit(patient, 90_000, session: 2)
+        while try node.indexes(slowWatch).count < 11_000 {
+            node.credit(slowWatch, 90_000, session: 2)
         }
-        #expect(try node.indexes(patient) == Array(4..<11_004))
+        #expect(try node.indexes(slowWatch) == Array(4..<11_004))
         node.credit(lazy, 100_000, session: 2)
         let last: TreeResponse = try node.last(lazy)
         #expect(last.failure?.code == 401 && node.types(lazy).last == .response)

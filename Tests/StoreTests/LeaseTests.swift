@@ -88,21 +88,21 @@ extension TestMember {
     /// Those that are in no hurry go with the first that is, or with any other write.
     @Test func waitForOthersIfTheyMay() throws {
         let node = try node()
-        func ask(_ id: Int64, _ patience: UInt32) -> UInt32 {
+        func ask(_ id: Int64, _ delay: UInt32) -> UInt32 {
             node.sendRequest(
-                .leaseKeepAlive, LeaseKeepAliveRequest(id: id, patienceMs: patience).encoded)
+                .leaseKeepAlive, LeaseKeepAliveRequest(id: id, patienceMs: delay).encoded)
         }
         func renewals() -> Int {
             node.finishAll()
             return node.commands.count { $0.method == InternalMethod.renewLeases }
         }
-        let patient = [ask(5, 400), ask(6, 60_000)]
-        #expect(renewals() == 0 && patient.allSatisfy { node.frames($0).isEmpty })
+        let delayed = [ask(5, 400), ask(6, 60_000)]
+        #expect(renewals() == 0 && delayed.allSatisfy { node.frames($0).isEmpty })
         #expect(node.store.deadline <= node.now + .milliseconds(400))
         node.advance(390)
         #expect(renewals() == 0)
         node.advance(10)
-        #expect(renewals() == 1 && patient.allSatisfy { node.types($0) == [.response] })
+        #expect(renewals() == 1 && delayed.allSatisfy { node.types($0) == [.response] })
         let next = [ask(5, 400), ask(7, 0)]
         #expect(renewals() == 2 && next.allSatisfy { node.types($0) == [.response] })
         let last = ask(5, 60_000)

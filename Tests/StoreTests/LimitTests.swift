@@ -77,7 +77,7 @@ import Wire
         }
         let gaps = zip(asked, asked.dropFirst()).map { $1.since($0) }
         #expect(asked.count >= 4)
-        #expect(gaps.allSatisfy { $0 == Store::Limits.repairPatience })
+        #expect(gaps.allSatisfy { $0 == Store::Limits.repairInterval })
     }
 
     @Test func digestsAreJudgedWithoutThoseWhoDoNotReport() throws {
@@ -102,10 +102,10 @@ import Wire
             cluster.settle()
         }
         let soonest = began + Store::Limits.digestRound
-        #expect(leader.now >= soonest && leader.now < soonest + Store::Limits.digestPatience)
+        #expect(leader.now >= soonest && leader.now < soonest + Store::Limits.digestTimeout)
         let gaps = zip(queries, queries.dropFirst()).map { $1.since($0) }
         #expect(queries.count >= 8)
-        #expect(gaps.allSatisfy { $0 >= Store::Limits.digestPatience })
+        #expect(gaps.allSatisfy { $0 >= Store::Limits.digestTimeout })
     }
 
     // MARK: Keeping alive, ending

@@ -68,7 +68,7 @@ import Wire
 // | wrong flags, paths that cannot be, no rights, Ctrl-C | `test_scenarios.flags_that_go_with_join`, `test_scenarios.sockets_that_cannot_be`, `test_scenarios.nobody_may_use_it`, `test_scenarios.interrupts_end_well`, `test_start.misused` |
 // | a restoration that is killed | `test_scenarios.a_killed_restoration_is_noticed` |
 // | a backup that was cut short or altered | `BackupTests.aDamagedBackupIsNotRestored`, `test_scenarios.a_damaged_backup_is_named` |
-// | a clock that jumps by an hour | `Scenarios.aWallClockThatJumpsMovesNoLease`, `Scenarios.aMemberThatSleptForAnHourUnseatsNobody`, `test_scenarios.a_clock_jumps_by_an_hour`, `test_start.clock_went_back` |
+// | a clock that jumps by an hour | `Scenarios.aWallClockThatJumpsMovesNoLease`, `Scenarios.aMemberThatSleptForAnHourDeposesNobody`, `test_scenarios.a_clock_jumps_by_an_hour`, `test_start.clock_went_back` |
 // | a full disk during a snapshot | `SpaceTests.aFullDiskDuringASnapshot`, `FullDiskTests.aFullDiskDuringASnapshotLeavesTheOldState`, `test_scenarios.a_disk_fills_up_during_a_snapshot` |
 
 @Suite struct Scenarios {
@@ -282,7 +282,7 @@ import Wire
         #expect(cluster.elect() === leader && isOfOneMind(cluster))
     }
 
-    @Test func aMemberThatSleptForAnHourUnseatsNobody() throws {
+    @Test func aMemberThatSleptForAnHourDeposesNobody() throws {
         let cluster = TestCluster(3)
         let leader = cluster.settled()
         let term = leader.store.term

@@ -106,7 +106,7 @@ import Wire
     }
 
     /// Who doubts its state and hears of no leader has nobody to ask, and nothing to do at once.
-    @Test func doubtWithoutALeaderIsPatient() {
+    @Test func doubtWithoutALeaderWaits() {
         let node = TestMember(1, of: [1, 2, 3])
         node.step(.stateDamaged("a record of the state"))
         for _ in 0..<40 {

@@ -387,7 +387,7 @@ import Wire
         #expect(node.store.mvcc.compacted == Revision(rawValue: 53))
     }
 
-    @Test func withoutAWishNothingIsForgotten() {
+    @Test func withoutARetentionNothingIsCompacted() {
         let node = node { _ in }
         for number in 0..<50 { node.put("a", "\(number)") }
         node.finishAll()

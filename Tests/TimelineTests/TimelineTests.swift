@@ -33,11 +33,11 @@ import Wire
     }
 
     @Test mutating func repeatsAreFoldedUntilTheUnitIsChanged() {
-        change("units/a.service", UnitWish(target: .launched).encoded)
+        change("units/a.service", DesiredUnitRecord(target: .launched).encoded)
         for state in ["active", "failed", "active", "failed", "active"] {
             change("reports/a.service/m1", UnitReport(active: state).encoded)
         }
-        change("units/a.service", UnitWish(target: .loaded).encoded)
+        change("units/a.service", DesiredUnitRecord(target: .loaded).encoded)
         change("reports/a.service/m1", UnitReport(active: "failed").encoded)
         let entries = Timeline.entries(events, isFolded: true).dropFirst()
         #expect(

@@ -59,8 +59,8 @@ import UnitFiles
     }
 
     @Test func instancesThatWouldShareAVolumeGetAWarning() throws {
-        let text = Self.container + "Volume=books:/data\n[X-Martlet]\nCount=2"
-        #expect(try warnings(text, "a@").map { $0.contains("'books-%i'") } == [true])
-        #expect(try warnings(text.replacing("books", with: "books-%i"), "a@").isEmpty)
+        let text = Self.container + "Volume=pages:/data\n[X-Martlet]\nCount=2"
+        #expect(try warnings(text, "a@").map { $0.contains("'pages-%i'") } == [true])
+        #expect(try warnings(text.replacing("pages", with: "pages-%i"), "a@").isEmpty)
     }
 }

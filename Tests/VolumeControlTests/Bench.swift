@@ -66,7 +66,7 @@ final class Bench {
 
     func submit(_ options: String) {
         let text = "[Service]\nExecStart=/bin/db\nStateDirectory=db\n[X-Martlet]\n\(options)\n"
-        view.apply(.unit("db.service", UnitWish(text: text, target: .launched)))
+        view.apply(.unit("db.service", DesiredUnitRecord(text: text, target: .launched)))
     }
 
     func submit(_ draft: VolumeOperation?) {

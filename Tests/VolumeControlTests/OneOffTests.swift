@@ -34,7 +34,8 @@ import Wire
         bench.commit([
             .init(
                 key: [],
-                operation: .put(SystemKeys.units + Self.run.utf8, UnitWish(text: "a").encoded))
+                operation: .put(
+                    SystemKeys.units + Self.run.utf8, DesiredUnitRecord(text: "a").encoded))
         ])
         bind(Self.run)
         bind("shop:web.service")

@@ -5,7 +5,7 @@ import WAL
 /// What recovery makes of files that are not as they were left.
 @Suite struct DamageTests {
     /// Twelve groups in three full segments and a fourth.
-    func notebook() -> WALFixture {
+    func sampleLog() -> WALFixture {
         var fixture = WALFixture()
         for index in UInt64(1)...13 { fixture.append(index...index, bytes: 2900) }
         return fixture
@@ -31,14 +31,14 @@ import WAL
     }
 
     @Test func segmentMissingInTheMiddle() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.lose(2)
         check(fixture, .segmentMissing, segment: 2, groups: 5...5)
     }
 
     /// Files that were given up are missing, too; only the checkpoint tells them apart.
     @Test func oldestSegmentMissing() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.lose(1)
         func recover(covered: UInt64) -> WAL.Recovery {
             WAL.recover(
@@ -52,14 +52,14 @@ import WAL
     }
 
     @Test func newestSegmentMissing() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.lose(4)
         #expect(fixture.disk.recover().ready?.records.count == 12)
         check(fixture, .groupsMissing, segment: 3, groups: 13...13, knownDurable: 13)
     }
 
     @Test func segmentTwice() {
-        let fixture = notebook()
+        let fixture = sampleLog()
         let found = WAL.recover(
             identity: .mine, segmentBytes: WAL.small, segments: [1, 2, 2, 3, 4],
             knownDurable: 0
@@ -68,7 +68,7 @@ import WAL
     }
 
     @Test func copyUnderAnotherNumberSaysNothing() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.copy(4, to: 5)
         #expect(fixture.disk.recover().ready?.records == fixture.records)
         fixture.disk.copy(2, to: 4)
@@ -106,7 +106,7 @@ import WAL
 
     @Test func badHeaderWithGroups() {
         for number in UInt64(1)...4 {
-            var fixture = notebook()
+            var fixture = sampleLog()
             fixture.disk.change(number) { $0[20] ^= 1 }
             let first = (number - 1) * 4 + 1
             let isFirst = number == 1
@@ -117,14 +117,14 @@ import WAL
     }
 
     @Test func onlyASegmentThatIsNotTheFirst() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(4) { $0 = [UInt8](repeating: 0, count: $0.count) }
         for number in UInt64(1)...3 { fixture.disk.lose(number) }
         #expect(fixture.disk.recover().damage?.reason == .badHeader)
     }
 
     @Test func foreignClusterOrMember() {
-        let fixture = notebook()
+        let fixture = sampleLog()
         for identity in [
             WAL.Identity(cluster: 1, member: 7), WAL.Identity(cluster: 0xC0FFEE, member: 8),
         ] {
@@ -133,7 +133,7 @@ import WAL
     }
 
     @Test func newerFormat() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(1) {
             $0[8] = 2
             let checksum = CRC32C.of($0.span.extracting(0..<68))
@@ -143,7 +143,7 @@ import WAL
     }
 
     @Test func fileShort() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0.removeLast() }
         #expect(fixture.disk.recover().damage?.reason == .fileShort)
         fixture.disk.change(2) { $0.removeAll() }
@@ -151,17 +151,17 @@ import WAL
     }
 
     @Test func badGroupInTheMiddle() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         check(fixture, .badGroup, segment: 2, groups: 5...8)
-        var last = self.notebook()
+        var last = self.sampleLog()
         last.append(14...15, bytes: 2900)
         last.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
         check(last, .badGroup, segment: 4, groups: 13...13)
     }
 
     @Test func badNewestGroupIsATornTailUnlessItWasDurable() throws {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
         let found = try #require(fixture.disk.recover(knownDurable: 12).ready)
         #expect(found.records == fixture.records.dropLast())
@@ -170,7 +170,7 @@ import WAL
     }
 
     @Test func staleContentsOfRecycledSegmentsNeverVerify() throws {
-        var fixture = notebook()
+        var fixture = sampleLog()
         let old = fixture.disk.files[2]!.seen
         fixture.release(through: 8)
         var writes: [WAL.Write] = []
@@ -201,7 +201,7 @@ import WAL
     }
 
     @Test func wordsForPeople() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         #expect(
             fixture.disk.recover().damage?.description
@@ -214,7 +214,7 @@ import WAL
     @Test(arguments: [UInt64(1), 2, 3])
     func flippedBits(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed, name: "flips")
-        let fixture = notebook()
+        let fixture = sampleLog()
         for _ in 0..<400 {
             var broken = fixture
             let segment = 1 + generator.below(4)

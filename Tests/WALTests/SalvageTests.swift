@@ -6,7 +6,7 @@ import Testing
 /// What is made of a log that is damaged.
 @Suite struct SalvageTests {
     /// Twelve groups in three full segments and a thirteenth in the fourth.
-    func notebook() -> WALFixture {
+    func sampleLog() -> WALFixture {
         var fixture = WALFixture()
         for index in UInt64(1)...13 { fixture.append(index...index, bytes: 2900) }
         return fixture
@@ -22,7 +22,7 @@ import Testing
     }
 
     @Test func damageBelowTheCheckpointIsDropped() throws {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         guard case .whole(let wal, let records, let drops, _) = salvage(fixture, covered: 8)
         else { return #expect(Bool(false), "it is whole above the checkpoint") }
@@ -35,7 +35,7 @@ import Testing
     }
 
     @Test func damageAboveTheCheckpointIsNot() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         guard case .part(_, let records, _) = salvage(fixture, covered: 7) else {
             return #expect(Bool(false), "entry 8 is lost")
@@ -50,7 +50,7 @@ import Testing
     /// Until it has everything, the new log lies beside the damaged one, and a member that starts
     /// again sees the damage again.
     @Test func theDamagedLogStaysUntilTheNewOneIsComplete() throws {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(2) { $0[4096 + 64 + 1000] ^= 0x10 }
         guard case .part(var wal, let records, let writes) = salvage(fixture, knownDurable: 13)
         else { return #expect(Bool(false), "entries are lost") }
@@ -111,7 +111,7 @@ import Testing
 
     /// The half-made log of an earlier attempt is not taken for what follows the damage.
     @Test func anEarlierAttemptIsNotTakenForTheRest() {
-        var fixture = notebook()
+        var fixture = sampleLog()
         fixture.disk.change(4) { $0[4096 + 64 + 1000] ^= 0x10 }
         guard case .part(_, _, let writes) = salvage(fixture, knownDurable: 13, covered: 4) else {
             return #expect(Bool(false), "entry 13 is lost")
@@ -154,7 +154,7 @@ import Testing
     /// was written so.
     @Test(arguments: UInt64(1)...4) func flippedBits(seed: UInt64) {
         var generator = SeededGenerator(seed: seed, name: "salvage")
-        let fixture = notebook()
+        let fixture = sampleLog()
         for _ in 0..<150 {
             var broken = fixture
             let segment = 1 + generator.below(4)

@@ -20,14 +20,15 @@ package final class Worker<State> {
     package init(on loop: Loop, name: String, _ make: @escaping @Sendable () -> State) {
         self.loop = loop
         let state = Slot<State>()
-        let desk = JobQueue(name: name, begin: { state.value = make() }, end: { state.value = nil })
-        (self.state, self.queue) = (state, desk)
+        let queue = JobQueue(
+            name: name, begin: { state.value = make() }, end: { state.value = nil })
+        (self.state, self.queue) = (state, queue)
         thread = uv_thread_t()
         let relay = Relay()
         bell = Wakeup(on: loop) { relay.heard?() }
         bell.closesOnStop = false
-        desk.done.withLock { $0.bell = bell.sender }
-        let argument = unsafe Unmanaged.passRetained(desk).toOpaque()
+        queue.done.withLock { $0.bell = bell.sender }
+        let argument = unsafe Unmanaged.passRetained(queue).toOpaque()
         let status = unsafe uv_thread_create(
             &thread,
             { unsafe Unmanaged<JobQueue>.fromOpaque($0!).takeRetainedValue().work() }, argument)

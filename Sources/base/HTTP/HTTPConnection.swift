@@ -247,12 +247,12 @@ final class HTTPConnection {
     }
 
     /// Called periodically. Closes the connection if the client neither sends nor reads.
-    func checkTimeout(at now: Instant, timeout patience: Instant.Span) {
+    func checkTimeout(at now: Instant, timeout: Instant.Span) {
         let rest = stream.buffered
         defer { unread = rest }
         // The timeout does not run while the handler works or the client is reading.
         if rest != unread || (rest == 0 && phase == .handling) { since = now }
-        guard now.since(since) >= patience else { return }
+        guard now.since(since) >= timeout else { return }
         guard isIdle, !server.keepsAlive else { return close() }
         reject(408, "request timeout")
     }

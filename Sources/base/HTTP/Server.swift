@@ -28,7 +28,7 @@ package final class Server {
     /// not arrive in time.
     package init(
         on loop: Loop, connections: Int = Limits.connections,
-        timeout patience: Instant.Span = Limits.timeout, limits: RequestLimits = RequestLimits(),
+        timeout: Instant.Span = Limits.timeout, limits: RequestLimits = RequestLimits(),
         keepsAlive: Bool = true, handler: @escaping (Exchange) -> Void
     ) {
         self.loop = loop
@@ -36,7 +36,7 @@ package final class Server {
         self.limits = limits
         self.keepsAlive = keepsAlive
         self.connections = connections
-        self.timeout = patience
+        self.timeout = timeout
         timer = Timer(on: loop) { [weak self] _ in self?.checkTimeouts() }
         loop.onStop { [weak self] in self?.close() }
     }

@@ -103,7 +103,7 @@ package struct BackupVerb: Verb {
         defer { sink.discard() }
         interrupt.onCome = { sink.giveUp("interrupted; backup '\(sink.path)' was not written") }
         let transfer = BackupTransfer(
-            request: request, policy: patience(session),
+            request: request, policy: downloadPolicy(session),
             authorities: base == nil ? try authorities(session) : [], session: session)
         let carriesKeys = try transfer.run(into: sink, as: file)
         progress.end()
@@ -148,12 +148,12 @@ package struct BackupVerb: Verb {
 
     /// How long nothing may come: a checkpoint must be written first, and at a low rate one part
     /// takes a while.
-    private func patience(_ session: CommandContext) -> CallPolicy {
-        var patience = session.retryPolicy
+    private func downloadPolicy(_ session: CommandContext) -> CallPolicy {
+        var policy = session.retryPolicy
         let pause = rate.map { Limits.backupPart / $0.bytes } ?? 0
         let least = globalOptions.timeout?.span ?? Limits.backupIdleTimeout
-        patience.timeout = .milliseconds(least.nanoseconds / 1_000_000 + pause * 1000)
-        return patience
+        policy.timeout = .milliseconds(least.nanoseconds / 1_000_000 + pause * 1000)
+        return policy
     }
 }
 

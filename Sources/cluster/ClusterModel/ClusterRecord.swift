@@ -5,7 +5,7 @@ package import Wire
 
 /// One system key, decoded. The payload is nil if the key was deleted or cannot be decoded.
 package enum ClusterRecord: Equatable, Sendable {
-    case unit(String, UnitWish?)
+    case unit(String, DesiredUnitRecord?)
     case assignment(of: String, on: String, Assignment?)
     case report(of: String, on: String, UnitReport?)
     case verdict(of: String, Verdict?)
@@ -54,7 +54,7 @@ package enum ClusterRecord: Equatable, Sendable {
         let rest = key.dropFirst(kind.prefix.count)
         var name: String { String(decoding: rest, as: UTF8.self) }
         switch kind {
-        case .units: return .unit(name, UnitWish(stored: value))
+        case .units: return .unit(name, DesiredUnitRecord(stored: value))
         case .assignments:
             return halves(rest).map { .assignment(of: $1, on: $0, Assignment(stored: value)) }
         case .reports:

@@ -11,7 +11,7 @@ package struct ClusterView: Equatable, Sendable {
         package var report: UnitReport?
     }
 
-    package private(set) var desiredStates: [String: UnitWish] = [:]
+    package private(set) var desiredStates: [String: DesiredUnitRecord] = [:]
     /// Each unit's locations are sorted by machine.
     package private(set) var locations: [String: [UnitLocation]] = [:]
     /// The highest mod revision of the assignments that were read.

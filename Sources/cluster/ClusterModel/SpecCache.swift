@@ -3,7 +3,7 @@ package import Wire
 
 /// Parses each stored unit file once, however many instances share it.
 package struct SpecCache {
-    package typealias Entry = (desired: UnitWish, spec: UnitSpec, isValid: Bool)
+    package typealias Entry = (desired: DesiredUnitRecord, spec: UnitSpec, isValid: Bool)
 
     private let state: ClusterView
     private var entries: [UnitName: Entry] = [:]

@@ -12,7 +12,7 @@ extension ClusterView {
     }
 
     /// The unit's desired state. An instance without one inherits its template's.
-    package func desiredState(of unit: String) -> UnitWish? {
+    package func desiredState(of unit: String) -> DesiredUnitRecord? {
         desiredStates.value(ofUnit: unit)
     }
 
@@ -103,7 +103,7 @@ extension UnitName {
     }
 }
 
-extension UnitWish {
+extension DesiredUnitRecord {
     package var hash: UInt64 { Hash64.of(Array(text.utf8)) }
 
     /// The number of instances of a template: from `martlet unit scale`, or else from `Count=`.

@@ -7,7 +7,7 @@ internal import Wire
 /// Everything in the cluster that has a claim to a domain.
 struct ClusterClaims: Sendable {
     private struct Parsed: Sendable {
-        var versions: [UnitWish]
+        var versions: [DesiredUnitRecord]
         var claims: [DomainClaim]
     }
 
@@ -46,7 +46,7 @@ struct ClusterClaims: Sendable {
     }
 
     private mutating func claims(
-        of files: [(unit: String, versions: [UnitWish])], as kind: String,
+        of files: [(unit: String, versions: [DesiredUnitRecord])], as kind: String,
         _ earlier: [String: Parsed]
     ) -> [DomainClaim] {
         var found: [(unit: String, claims: [DomainClaim])] = []
@@ -106,13 +106,13 @@ extension ClusterView {
 
     /// One version of each unit that the project's deployment changes. Only its own namespace counts.
     fileprivate func files(ofProject project: String, _ version: (ProjectUnit) -> ProjectUnitState?)
-        -> [(unit: String, versions: [UnitWish])]
+        -> [(unit: String, versions: [DesiredUnitRecord])]
     {
         (projects[project]?.services ?? []).compactMap { service in
             guard ServiceID.namespace(of: service.unit) == project,
                 let state = projectUnits[service.unit].flatMap(version)
             else { return nil }
-            var file = UnitWish(text: state.text)
+            var file = DesiredUnitRecord(text: state.text)
             file.count = state.count
             return (service.unit, [file])
         }

@@ -16,7 +16,7 @@ package struct DomainClaim: Equatable, Sendable {
     /// The wildcard that would match its host.
     var wildcard: String? { ServiceDomain.wildcard(of: domain.host) }
 
-    package static func all(of unit: String, _ desired: UnitWish) -> [DomainClaim] {
+    package static func all(of unit: String, _ desired: DesiredUnitRecord) -> [DomainClaim] {
         guard desired.text.utf8.contains("Domain".utf8), let name = UnitName(exactly: unit) else {
             return []
         }

@@ -8,7 +8,7 @@ internal import Wire
 /// The records of the services that stored units declare or that have instances.
 struct ServiceAllocation: Sendable {
     private struct Parsed: Sendable {
-        var desired: UnitWish
+        var desired: DesiredUnitRecord
         var routes: [(id: ServiceID, route: String)]
     }
 
@@ -56,7 +56,7 @@ struct ServiceAllocation: Sendable {
         return records
     }
 
-    private static func parse(_ unit: String, _ desired: UnitWish) -> Parsed {
+    private static func parse(_ unit: String, _ desired: DesiredUnitRecord) -> Parsed {
         guard let name = UnitName(exactly: unit) else {
             return Parsed(desired: desired, routes: [])
         }

@@ -231,7 +231,7 @@ package struct Controller: Equatable, Sendable {
 
     package mutating func remember(_ run: Run, of unit: String) { runs[unit] = run }
 
-    /// There is a wish that cannot be read; see `Placement`.
+    /// The unit's desired state cannot be read; see `Placement`.
     package mutating func set(unclear unit: UnitName) { placement.set(unclear: unit) }
 
     /// Nil: it is to be stopped and forgotten. What is wrong with it is told, and then all stays as it was.
@@ -432,7 +432,7 @@ package struct Controller: Equatable, Sendable {
 
     // MARK: Reboots
 
-    /// What the store has of a machine's wish to go down.
+    /// A machine's request for the reboot lock, as the store has it.
     package mutating func set(
         reboot note: RebootLocks.Request?, of machine: String, at now: Instant
     ) {

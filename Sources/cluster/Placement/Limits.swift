@@ -28,8 +28,9 @@ package enum Limits {
     static let reasonLength = 500
     /// Decisions of one plan; the next goes on.
     package static let plan = 4_096
-    /// What is weighed against how full a machine is, 1 being full: a wish that it meets, each sibling there,
-    /// that the unit was there before, all of its time spent waiting, each failing unit but the first.
+    /// The weights that count against a machine's load, where 1 is full: a preference that it meets, each
+    /// sibling on it, having had the unit before, all of its time spent waiting, and each failing unit
+    /// after the first.
     static let preference = 0.5
     static let sibling = 0.3
     static let familiar = 0.1

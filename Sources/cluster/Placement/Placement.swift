@@ -198,8 +198,8 @@ package struct Placement: Equatable, Sendable {
         arrivals.append(host)
     }
 
-    /// Nil: it is to be stopped and forgotten. A template's wish is for its instances 1 to `count`, but for
-    /// those that somebody wants by their own name.
+    /// With nil, the unit is stopped and forgotten. A template's desired state applies to its instances
+    /// 1 to `count`, except those that have one of their own.
     package mutating func set(unit name: UnitName, _ desired: DesiredState?) {
         if unclear.remove(name.description) != nil { touchAll(of: name) }
         guard name.description.utf8.contains(UInt8(ascii: "@")), name.isTemplate else {
@@ -234,8 +234,8 @@ package struct Placement: Equatable, Sendable {
         }
     }
 
-    /// There is a wish that cannot be read: what was known of it holds, and where nothing was, all stays as it
-    /// is.
+    /// The unit's desired state cannot be read. The last known one still applies; without one, the
+    /// unit's assignments stay as they are.
     package mutating func set(unclear name: UnitName) { unclear.insert(name.description) }
 
     mutating func isUnclear(_ name: UnitName) -> Bool {

@@ -46,7 +46,7 @@ private struct IngressUse {
     var claims: [DomainClaim] = []
     var port: (unit: UnitName, number: UInt16)?
 
-    init(_ units: [(UnitName, UnitWish)]) {
+    init(_ units: [(UnitName, DesiredUnitRecord)]) {
         for (name, desired) in units {
             claims += DomainClaim.all(of: name.description, desired)
             guard port == nil else { continue }

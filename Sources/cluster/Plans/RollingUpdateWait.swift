@@ -21,7 +21,7 @@ package struct RollingUpdateWait {
 
     package init(_ change: UnitChange, timeout: Instant.Span?, at now: Instant) {
         self.change = change
-        hash = (change.new ?? UnitWish()).hash
+        hash = (change.new ?? DesiredUnitRecord()).hash
         hasTimeout = timeout != nil
         progress = RollingUpdateProgress(of: change.name, hash, ClusterView())
         warningDue = now + Limits.slowCheck

@@ -5,17 +5,19 @@ package import Wire
 
 /// A unit's stored spec, and the revision at which it was last modified.
 package struct StoredUnitSpec {
-    package var spec: UnitWish
+    package var spec: DesiredUnitRecord
     package var revision: Int64
 
-    package init(spec: UnitWish, revision: Int64) { (self.spec, self.revision) = (spec, revision) }
+    package init(spec: DesiredUnitRecord, revision: Int64) {
+        (self.spec, self.revision) = (spec, revision)
+    }
 }
 
 extension StoredUnitSpec {
     /// A record that cannot be decoded reads as an empty spec, so that it can be replaced or destroyed.
     package init(_ pair: KeyValue) {
         self.init(
-            spec: (try? UnitWish(decoding: pair.value.span)) ?? UnitWish(),
+            spec: (try? DesiredUnitRecord(decoding: pair.value.span)) ?? DesiredUnitRecord(),
             revision: pair.modRevision)
     }
 }
@@ -26,9 +28,9 @@ package struct UnitChange {
     /// Nil if the unit does not exist.
     package let old: StoredUnitSpec?
     /// Nil to destroy the unit.
-    package private(set) var new: UnitWish?
+    package private(set) var new: DesiredUnitRecord?
 
-    package init(name: UnitName, old: StoredUnitSpec?, new: UnitWish?) {
+    package init(name: UnitName, old: StoredUnitSpec?, new: DesiredUnitRecord?) {
         self.name = name
         self.old = old
         self.new = new
@@ -51,7 +53,7 @@ package struct UnitChange {
     package static func setting(
         _ target: UnitTarget, of name: UnitName, text: String, stored: StoredUnitSpec?
     ) throws(PlanRefusal) -> UnitChange {
-        var desired = stored?.spec ?? UnitWish()
+        var desired = stored?.spec ?? DesiredUnitRecord()
         desired.text = text
         if name.isTemplate, target != .inactive,
             desired.instanceCount(UnitSpec(text, of: name)) == nil
@@ -105,7 +107,7 @@ package struct UnitChange {
     package static func applying(_ text: String, to name: UnitName, stored: StoredUnitSpec?)
         -> UnitChange
     {
-        var desired = stored?.spec ?? UnitWish()
+        var desired = stored?.spec ?? DesiredUnitRecord()
         desired.text = text
         if stored == nil {
             let canRun = !name.isTemplate || UnitSpec(text, of: name).count != nil
@@ -148,6 +150,6 @@ package struct UnitChange {
     }
 }
 
-extension UnitWish {
+extension DesiredUnitRecord {
     func isJob(_ name: UnitName) -> Bool { UnitSpec(text, of: name).isJob }
 }

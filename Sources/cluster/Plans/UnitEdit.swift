@@ -53,7 +53,9 @@ package enum UnitEdit: Equatable {
         return UnitChange(name: name, old: stored, new: desired)
     }
 
-    private static func checkScaling(_ desired: UnitWish, of name: UnitName, to count: UInt32)
+    private static func checkScaling(
+        _ desired: DesiredUnitRecord, of name: UnitName, to count: UInt32
+    )
         throws(PlanRefusal)
     {
         let spec = UnitSpec(desired.text, of: name)

@@ -26,7 +26,7 @@ package struct UnitGoal {
 
     package let name: UnitName
     package let kind: Kind
-    private let desired: UnitWish
+    private let desired: DesiredUnitRecord
     private let spec: UnitSpec
     private let hash: UInt64
     /// The unit was running, and gets another file by a rolling update.
@@ -47,7 +47,7 @@ package struct UnitGoal {
         let (name, old) = (change.name, change.old?.spec)
         self.name = name
         self.kind = kind
-        desired = change.new ?? UnitWish()
+        desired = change.new ?? DesiredUnitRecord()
         spec = UnitSpec(desired.text, of: name)
         hash = desired.hash
         isUpdate =

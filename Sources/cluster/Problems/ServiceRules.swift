@@ -37,7 +37,9 @@ struct ServiceRules {
     }
 
     /// Adds a unit that should run.
-    mutating func add(_ unit: String, _ desired: UnitWish, isOnItsWay: Bool, since: Instant?) {
+    mutating func add(
+        _ unit: String, _ desired: DesiredUnitRecord, isOnItsWay: Bool, since: Instant?
+    ) {
         guard isOnItsWay || !serving.contains(unit) else { return }
         for name in services(of: unit, desired) {
             var tally = tallies[name] ?? Tally()
@@ -48,7 +50,7 @@ struct ServiceRules {
         }
     }
 
-    private mutating func services(of unit: String, _ desired: UnitWish) -> [String] {
+    private mutating func services(of unit: String, _ desired: DesiredUnitRecord) -> [String] {
         let owner = view.owner(of: unit)
         if let names = declared[owner] { return names }
         let text = Array(desired.text.utf8)

@@ -38,7 +38,7 @@ package struct OneOffRun {
     package let unit: UnitName
     /// One transaction.
     package private(set) var writes: [GuardedWrite] = []
-    private let desired: UnitWish
+    private let desired: DesiredUnitRecord
     private let spec: UnitSpec
 
     /// `service` has the text for this run. With `isDeployed`, its volumes have their owners already.
@@ -54,7 +54,9 @@ package struct OneOffRun {
             + "\n[X-Run]\nLease=\(Hex.id(secrets.lease))\n"
             + (OneOffRun.home(of: service.unit, view).map { "\n[X-Martlet]\nMachineID=\($0)\n" }
                 ?? "")
-        (desired, spec) = (UnitWish(text: text, target: .launched), UnitSpec(text, of: unit))
+        (desired, spec) = (
+            DesiredUnitRecord(text: text, target: .launched), UnitSpec(text, of: unit)
+        )
         let keys = ProjectKeys(project: project)
         for name in Set(spec.secrets).sorted() {
             if let value = secrets.values[name] { add(keys.secret(name), value, secrets.lease) }

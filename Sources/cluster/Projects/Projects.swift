@@ -109,15 +109,15 @@ extension [ProjectService] {
 }
 
 extension ProjectUnitState {
-    init(_ spec: UnitWish) {
+    init(_ spec: DesiredUnitRecord) {
         self.init(
             text: spec.text, count: spec.count, target: spec.target.rawValue,
             restarts: spec.restarts)
     }
 
     /// The stored spec with this state.
-    func applied(to stored: UnitWish?) -> UnitWish {
-        var spec = stored ?? UnitWish()
+    func applied(to stored: DesiredUnitRecord?) -> DesiredUnitRecord {
+        var spec = stored ?? DesiredUnitRecord()
         (spec.text, spec.count, spec.restarts) = (text, count, restarts)
         spec.target = UnitTarget(rawValue: target)
         return spec

@@ -142,7 +142,8 @@ struct ServiceJudge {
     }
 
     /// Of two copies the better counts, because the other may be the trial of a bad release.
-    private func restarts(of unit: String, _ desired: UnitWish, _ spec: UnitSpec) -> UInt64 {
+    private func restarts(of unit: String, _ desired: DesiredUnitRecord, _ spec: UnitSpec) -> UInt64
+    {
         let reports = view.currentLocations(unit).compactMap(\.report).filter {
             $0.hash == desired.hash
         }
@@ -159,7 +160,8 @@ struct ServiceJudge {
     }
 
     /// One status for an instance, or one for each machine of a global unit.
-    private func statuses(of unit: String, _ desired: UnitWish, _ spec: UnitSpec) -> [ServiceStatus]
+    private func statuses(of unit: String, _ desired: DesiredUnitRecord, _ spec: UnitSpec)
+        -> [ServiceStatus]
     {
         if let state = view.endState(of: unit) { return [status(of: unit, after: state)] }
         let places = view.currentLocations(unit).filter {
@@ -176,7 +178,8 @@ struct ServiceJudge {
     }
 
     private func status(
-        of unit: String, _ place: ClusterView.UnitLocation, _ desired: UnitWish, _ spec: UnitSpec
+        of unit: String, _ place: ClusterView.UnitLocation, _ desired: DesiredUnitRecord,
+        _ spec: UnitSpec
     ) -> ServiceStatus {
         func status(_ state: ServiceStatus.State, _ words: String, _ more: String = "")
             -> ServiceStatus
@@ -234,7 +237,7 @@ struct ServiceJudge {
 
     /// Instances beyond the count: those of an update's `surge`, and those that it has left behind.
     private func additional(
-        of name: UnitName, besides units: [UnitName], _ desired: UnitWish, _ spec: UnitSpec
+        of name: UnitName, besides units: [UnitName], _ desired: DesiredUnitRecord, _ spec: UnitSpec
     ) -> [ServiceStatus] {
         let counted = Set(units.map(\.description))
         return view.placedUnits(of: name).filter { !counted.contains($0) }.flatMap { unit in

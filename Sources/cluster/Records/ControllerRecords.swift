@@ -9,7 +9,7 @@ extension Assignment {
     package var edition: Controller.Edition { Controller.Edition(text, restarts: restarts) }
 }
 
-extension UnitWish {
+extension DesiredUnitRecord {
     package var controllerState: Controller.DesiredState {
         let target: Placement.Target? =
             switch self.target {
@@ -144,25 +144,25 @@ extension Controller.Decision {
     }
 }
 
-extension UnitWish {
-    /// What gives a unit its text from before, together with the note about it. Nil: somebody has wished for
-    /// something else than the text with the hash.
+extension DesiredUnitRecord {
+    /// The transaction that restores a unit's previous file and stores the update's status. It is nil
+    /// if the desired file no longer has this hash.
     ///
     /// - Parameters:
-    ///   - pair: the wish as the store has it; nothing is done once it has changed.
+    ///   - pair: the desired state as the store has it; nothing is done once it has changed.
     ///   - time: in nanoseconds since 1970.
     package static func revert(
         _ pair: KeyValue, to text: String, from hash: UInt64, _ note: RollingUpdateStatus,
         while condition: Compare, at time: UInt64
     ) -> TxnRequest? {
-        guard var wish = try? UnitWish(decoding: pair.value.span),
-            Hash64.of(Array(wish.text.utf8)) == hash
+        guard var desired = try? DesiredUnitRecord(decoding: pair.value.span),
+            Hash64.of(Array(desired.text.utf8)) == hash
         else { return nil }
-        wish.text = text
+        desired.text = text
         return TxnRequest(
             compare: [condition, Compare(target: .mod, key: pair.key, number: pair.modRevision)],
             success: [
-                .put(pair.key, wish.encoded),
+                .put(pair.key, desired.encoded),
                 .put(
                     SystemKeys.rollouts + pair.key.dropFirst(SystemKeys.units.count),
                     RolloutRecord(note, at: time).encoded),

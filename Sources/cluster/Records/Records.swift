@@ -68,7 +68,7 @@ extension AssignmentTarget {
     }
 }
 
-extension UnitWish {
+extension DesiredUnitRecord {
     /// Nil: it is kept, and nowhere.
     package var assignmentTarget: AssignmentTarget? {
         switch target {

@@ -133,7 +133,7 @@ package struct TimelineRecorder: Sendable {
         String(Hex.id(Hash64.of(Array(text.utf8))).prefix(7))
     }
 
-    private static func unit(_ desired: UnitWish?, _ isNew: Bool) -> [Fact] {
+    private static func unit(_ desired: DesiredUnitRecord?, _ isNew: Bool) -> [Fact] {
         guard let desired else {
             return [Fact("was destroyed")]
         }

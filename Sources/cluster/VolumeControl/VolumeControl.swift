@@ -57,7 +57,7 @@ package struct VolumeController {
     private var lastStep = Instant.zero
     private var groups: [VolumeGroup] = []
     /// What `groups` was made from.
-    private var basis: (records: [VolumeRecord]?, units: [String: UnitWish]) = (nil, [:])
+    private var basis: (records: [VolumeRecord]?, units: [String: DesiredUnitRecord]) = (nil, [:])
 
     package init() {}
 

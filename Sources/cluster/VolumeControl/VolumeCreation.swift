@@ -127,7 +127,7 @@ private struct Site {
             : units.compactMap { view.locations[$0]?.first?.machine }.first
         var deployed = view
         for unit in files.keys.sorted() {
-            deployed.apply(.unit(unit, UnitWish(text: files[unit]!, target: .launched)))
+            deployed.apply(.unit(unit, DesiredUnitRecord(text: files[unit]!, target: .launched)))
         }
         var reason = ""
         for (view, users) in [(deployed, units), (view, units), (view, [])] {

@@ -55,7 +55,7 @@ package struct Balancer: Equatable, Sendable {
     /// connections stay open.
     package mutating func setBackends(_ backends: [Backend]) -> [Int] {
         var known: [String: BackendState] = [:]
-        for seat in states { known[seat.place] = seat }
+        for state in states { known[state.place] = state }
         var offered: [BackendState] = []
         for (place, backend) in backends.map({ ($0.place, $0) }).sorted(by: { $0.0 < $1.0 })
         where offered.last?.place != place {
@@ -64,8 +64,8 @@ package struct Balancer: Equatable, Sendable {
         let places = Set(offered.map(\.place))
         let left = states.filter { $0.open > 0 && !places.contains($0.place) }
         states = offered
-        for seat in left {
-            states.append(seat)
+        for state in left {
+            states.append(state)
             states[states.count - 1].isInPool = false
         }
         if policy == .consistentHash { ring = Ring(offered.map { ($0.place, $0.backend.weight) }) }
@@ -75,17 +75,17 @@ package struct Balancer: Equatable, Sendable {
     private mutating func backendState(for backend: Backend, _ place: String, _ old: BackendState?)
         -> BackendState
     {
-        guard var seat = old else {
+        guard var state = old else {
             lastNumber += 1
             return BackendState(number: lastNumber, backend: backend, place: place)
         }
-        if seat.backend.since != backend.since {
-            seat.failures = 0
-            seat.avoidUntil = .zero
+        if state.backend.since != backend.since {
+            state.failures = 0
+            state.avoidUntil = .zero
         }
-        seat.backend = backend
-        seat.isInPool = true
-        return seat
+        state.backend = backend
+        state.isInPool = true
+        return state
     }
 
     // MARK: The choice
@@ -112,8 +112,8 @@ package struct Balancer: Equatable, Sendable {
     /// Places of those that come into question, by what counts before the policy.
     private func usable(besides tried: [Int], _ now: Instant) -> [Int] {
         var fit = states.indices.filter { place in
-            let seat = states[place]
-            return seat.isInPool && seat.open < perInstance && !tried.contains(seat.number)
+            let state = states[place]
+            return state.isInPool && state.open < perInstance && !tried.contains(state.number)
         }
         narrow(&fit) { $0.avoidUntil <= now }
         if let first = fit.map({ states[$0].backend.priority }).min() {
@@ -158,28 +158,28 @@ package struct Balancer: Equatable, Sendable {
     // MARK: What came of it
 
     /// It took the connection.
-    package mutating func answered(_ seat: Int) {
-        guard let place = place(of: seat) else { return }
+    package mutating func answered(_ number: Int) {
+        guard let place = place(of: number) else { return }
         states[place].failures = 0
         states[place].avoidUntil = .zero
     }
 
     /// It did not, or never said a word: others are asked for a while, longer each time.
-    package mutating func failed(_ seat: Int, at now: Instant) {
-        guard let place = place(of: seat) else { return }
+    package mutating func failed(_ number: Int, at now: Instant) {
+        guard let place = place(of: number) else { return }
         let doublings = min(states[place].failures, 5)
         let span = Instant.Span(nanoseconds: Limits.aside.nanoseconds << UInt64(doublings))
         states[place].failures += 1
         states[place].avoidUntil = now + min(span, Limits.asideAtMost)
-        ended(seat)
+        ended(number)
     }
 
     /// A connection is over.
-    package mutating func ended(_ seat: Int) {
-        guard let place = place(of: seat) else { return }
+    package mutating func ended(_ number: Int) {
+        guard let place = place(of: number) else { return }
         states[place].open = max(0, states[place].open - 1)
         if !states[place].isInPool, states[place].open == 0 { states.remove(at: place) }
     }
 
-    private func place(of seat: Int) -> Int? { states.firstIndex { $0.number == seat } }
+    private func place(of number: Int) -> Int? { states.firstIndex { $0.number == number } }
 }

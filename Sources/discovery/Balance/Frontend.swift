@@ -26,7 +26,7 @@ package struct Frontend: Equatable, Sendable {
     /// Of them, with one instance.
     package var perInstance = Limits.mostConnections
     /// How long a caller waits for an instance that takes him.
-    package var connectTimeout = Limits.patience
+    package var connectTimeout = Limits.connectTimeout
     /// How long both sides may be silent.
     package var idle = Limits.idle
     /// How long an instance may take for its first byte once it was spoken to; nil is as long as it likes.

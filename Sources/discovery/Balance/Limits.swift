@@ -22,7 +22,7 @@ package enum Limits {
     /// Groups of callers that the kernel tells apart, where each is to stay with his instance.
     package static let callers = 64
     /// How long a caller waits for an instance that takes him.
-    package static let patience = Instant.Span.seconds(5)
+    package static let connectTimeout = Instant.Span.seconds(5)
     /// How long nothing may be said on a connection; of datagrams, until the caller is forgotten.
     package static let idle = Instant.Span.seconds(3_600)
     package static let idleDatagrams = Instant.Span.seconds(60)

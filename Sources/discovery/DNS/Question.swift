@@ -19,7 +19,7 @@ package struct Question: Equatable, Sendable {
     package var type: RecordType
     /// The class; 1 is the internet's.
     var realm: UInt16 = 1
-    /// What of the head's second word is a wish: recursion, and what to think of signatures.
+    /// The header flags that the client sets: whether it wants recursion, and how to treat signatures.
     var marks: UInt16
     /// What the asker can do beyond RFC 1035; nil when that is nothing.
     package var extras: Extras?

@@ -225,18 +225,18 @@ package struct NameResolver: Equatable, Sendable {
     private func service(
         _ labels: [String], _ zone: String?, _ question: Question, _ catalog: Catalog
     ) -> Outcome {
-        let wish = ServiceSelector(labels, zone) {
+        let selector = ServiceSelector(labels, zone) {
             isVisible($0) && self.service(named: $0, catalog) != nil
         }
-        let service = self.service(named: wish.name, catalog).map { catalog[$0] } ?? Service()
-        let subject = cacheSubject(wish.name, catalog)
-        guard isVisible(wish.name), service.instances.contains(where: wish.matches) else {
+        let service = self.service(named: selector.name, catalog).map { catalog[$0] } ?? Service()
+        let subject = cacheSubject(selector.name, catalog)
+        guard isVisible(selector.name), service.instances.contains(where: selector.matches) else {
             guard hasNames(below: labels, zone, catalog) else {
                 return .answer(missing(), about: labels[0].hasPrefix("_") ? nil : subject)
             }
             return .answer(noData(), about: nil)
         }
-        let routable = service.routable.filter(wish.matches).compactMap { located($0, catalog) }
+        let routable = service.routable.filter(selector.matches).compactMap { located($0, catalog) }
         return .answer(answer(routable, question, catalog), about: subject)
     }
 

@@ -1,6 +1,6 @@
 package import Base
 
-/// What this room refuses to go beyond, and how long it is patient.
+/// The limits and timeouts of template files.
 package enum Limits {
     /// Files of the configuration that are looked at.
     package static let resources = 1_000

@@ -26,8 +26,8 @@ final class StoreMonitor {
     func check(then done: @escaping () -> Void = {}) {
         waiting.append(done)
         guard call == nil else { return }
-        let patience = CallPolicy(timeout: Limits.storeCheck, rounds: nil)
-        call = client.status(patience) { [weak self] in self?.receive($0) }
+        let policy = CallPolicy(timeout: Limits.storeCheck, rounds: nil)
+        call = client.status(policy) { [weak self] in self?.receive($0) }
     }
 
     func close() {

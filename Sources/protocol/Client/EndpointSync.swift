@@ -154,8 +154,8 @@ extension Client {
     /// Keeps the endpoints in sync with the membership until closed. `onOutdated` gets a
     /// warning when none of the configured addresses is a member's any more.
     package func syncEndpoints(onOutdated: @escaping (String) -> Void) -> EndpointSync {
-        let book = EndpointSync(self, onOutdated)
-        book.follow()
-        return book
+        let sync = EndpointSync(self, onOutdated)
+        sync.follow()
+        return sync
     }
 }

@@ -259,9 +259,9 @@ package final class Connection {
                 "\(session.openCalls) requests of \(session.openBytes) bytes are in flight on this "
                     + "connection; wait for some to finish"
             }
-        let patience = code == .overloaded ? Limits.retryAfter : 0
+        let retryAfter = code == .overloaded ? Limits.retryAfter : 0
         write(.error, stream: header.stream, method: header.method) {
-            WireError(code: code, message: message, retryAfterMs: patience).encode(into: &$0)
+            WireError(code: code, message: message, retryAfterMs: retryAfter).encode(into: &$0)
         }
         checkOutput()
     }

@@ -6,3 +6,6 @@
 ///
 /// Imports: `StoreWire`, `CProtobuf`, `Base`. Never: sockets, files, clocks.
 @_exported public import StoreWire
+
+/// A unit's desired state as the store has it. The message keeps its released name in proto/.
+package typealias DesiredUnitRecord = UnitWish

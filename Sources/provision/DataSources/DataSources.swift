@@ -24,7 +24,7 @@ package struct DataSources {
 
     package var settings: SourceSettings
     /// How long a server that does not answer is retried. The network may still be starting.
-    package var patience: Instant.Span
+    package var timeout: Instant.Span
     /// Gets the reason for a wait.
     package var report: (Diagnostic) -> Void = { _ in }
     /// A container sees the firmware, the kernel command line and the disks of its host.
@@ -33,8 +33,8 @@ package struct DataSources {
     let loop: Loop
 
     /// With `root`, files are read below that directory and no drive is mounted.
-    package init(root: String?, patience: Instant.Span, on loop: Loop) throws(Diagnostic) {
-        (self.root, self.patience, self.loop) = (root ?? "", patience, loop)
+    package init(root: String?, timeout: Instant.Span, on loop: Loop) throws(Diagnostic) {
+        (self.root, self.timeout, self.loop) = (root ?? "", timeout, loop)
         seesHardware = !DataSources.exists(self.root + "/run/systemd/container")
         settings = SourceSettings()
         if seesHardware {
@@ -61,7 +61,7 @@ package struct DataSources {
     private func data(from source: Source) throws(Diagnostic) -> SourceData? {
         let (path, credential) = (DataSources.userDataFile, DataSources.credential)
         var brief = self
-        brief.patience = min(patience, Limits.optionalMetadata)
+        brief.timeout = min(timeout, Limits.optionalMetadata)
         switch source {
         case .file:
             unsafe chmod(root + path, 0o600)

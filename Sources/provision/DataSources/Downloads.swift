@@ -61,11 +61,11 @@ extension DataSources {
         case failed(String)
     }
 
-    /// Repeats `attempt` for as long as `patience` lasts. `failure` begins the error message.
+    /// Repeats `attempt` until `timeout` has passed. `failure` begins the error message.
     func retrying<Value>(_ failure: String, _ attempt: () -> Attempt<Value>) throws(Diagnostic)
         -> Value
     {
-        let deadline = Loop.clock + patience
+        let deadline = Loop.clock + timeout
         var count = 0
         while true {
             switch attempt() {

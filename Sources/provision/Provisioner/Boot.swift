@@ -86,8 +86,8 @@ extension Provisioner {
     ) throws(Diagnostic) -> BootSequence.Event? {
         switch step {
         case .startUnits, .fail, .skip: return nil
-        case .findSource(let isPatient):
-            guard let source = try findSource(isPatient: isPatient, notify) else { return .done }
+        case .findSource(let waitsLong):
+            guard let source = try findSource(waitsLong: waitsLong, notify) else { return .done }
             progress.source = source
             return try examine(source)
         case .revertTrial:
@@ -123,12 +123,12 @@ extension Provisioner {
     }
 
     /// A source that does not answer does not fail the boot of a provisioned machine.
-    private func findSource(isPatient: Bool, _ notify: @escaping (BootEvent) -> Void)
+    private func findSource(waitsLong: Bool, _ notify: @escaping (BootEvent) -> Void)
         throws(Diagnostic)
         -> SourceData?
     {
         var sources = try DataSources(
-            root: nil, patience: isPatient ? Limits.firstFetch : Limits.laterFetch, on: loop)
+            root: nil, timeout: waitsLong ? Limits.firstFetch : Limits.laterFetch, on: loop)
         sources.report = { [self] in
             if $0.kind == .note {
                 notify(.waiting($0.message))

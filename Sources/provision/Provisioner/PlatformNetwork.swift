@@ -17,7 +17,7 @@ extension Provisioner {
     func prepareNetwork() -> Outcome {
         do throws(Diagnostic) {
             try checkPrivileges()
-            let sources = try DataSources(root: nil, patience: Limits.laterFetch, on: loop)
+            let sources = try DataSources(root: nil, timeout: Limits.laterFetch, on: loop)
             let isInCluster = try !stores().isEmpty || tree.exists(Paths.clusterSettings)
             let marker = Provisioner.networkMarker
             guard
@@ -66,7 +66,7 @@ extension Provisioner {
         }
         let cards =
             isLive && !network.isEmpty
-            ? try DataSources(root: nil, patience: Limits.laterFetch, on: loop).cards() : []
+            ? try DataSources(root: nil, timeout: Limits.laterFetch, on: loop).cards() : []
         let files = try networkFiles(network, cards: cards)
         if try writeChanged(files.entries), reloads {
             try perform(.reloadNetwork, waits: true)

@@ -36,7 +36,7 @@ extension Provisioner {
     func fetchKeys(of users: [CloudConfig.User]) {
         for user in users where !user.keyURLs.isEmpty {
             do throws(Diagnostic) {
-                var sources = try DataSources(root: nil, patience: Limits.keyImport, on: loop)
+                var sources = try DataSources(root: nil, timeout: Limits.keyImport, on: loop)
                 sources.report = { [self] in if $0.kind == .warning { outcome.note([$0]) } }
                 var keys: [String] = []
                 for url in user.keyURLs { keys += try sources.sshKeys(at: url) }

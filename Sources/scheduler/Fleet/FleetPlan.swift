@@ -225,7 +225,7 @@ private struct RequestHandler {
             "'\(name)' is managed by its template; change '\(template)' instead")
     }
 
-    private func change(_ unit: String, _ desired: UnitWish?) -> FleetPlan.Change {
+    private func change(_ unit: String, _ desired: DesiredUnitRecord?) -> FleetPlan.Change {
         .init(key: SystemKeys.units + Array(unit.utf8), value: desired?.encoded)
     }
 
@@ -260,7 +260,7 @@ private struct RequestHandler {
                 400, "invalid desiredState '\(state)': expected inactive, loaded or launched")
         }
         let known = cluster.desiredStates[text]
-        var desired = known ?? UnitWish()
+        var desired = known ?? DesiredUnitRecord()
         let options = json["options"]?.items ?? []
         let isNew = try applyOptions(options, for: name, into: &desired, known)
         guard isNew || target != nil else {
@@ -284,7 +284,8 @@ private struct RequestHandler {
 
     /// Applies the options to the desired state. Returns whether the unit file changed.
     private func applyOptions(
-        _ options: [JSON], for name: UnitName, into desired: inout UnitWish, _ known: UnitWish?
+        _ options: [JSON], for name: UnitName, into desired: inout DesiredUnitRecord,
+        _ known: DesiredUnitRecord?
     ) throws(FleetFault) -> Bool {
         guard !options.isEmpty else {
             guard known == nil else { return false }
@@ -308,7 +309,7 @@ private struct RequestHandler {
         return true
     }
 
-    private func checkTemplate(_ name: UnitName, _ desired: UnitWish) throws(FleetFault) {
+    private func checkTemplate(_ name: UnitName, _ desired: DesiredUnitRecord) throws(FleetFault) {
         guard name.isTemplate, desired.target != .inactive,
             desired.instanceCount(UnitSpec(desired.text, of: name)) == nil
         else { return }

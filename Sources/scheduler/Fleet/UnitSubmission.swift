@@ -15,14 +15,14 @@ package struct UnitSubmission {
     private let file: UnitFile
     private let spec: UnitSpec
 
-    package init(_ wish: UnitWish, as name: UnitName) {
+    package init(_ desired: DesiredUnitRecord, as name: UnitName) {
         self.name = name
-        text = wish.text
+        text = desired.text
         file = UnitFile(text)
         spec = UnitSpec(file, of: name, &faults)
         if let fault = Quadlet(file, of: name)?.fault { faults.append(fault) }
         guard faults.isEmpty else { return }
-        let count = name.isTemplate ? wish.instanceCount(spec) ?? 0 : 0
+        let count = name.isTemplate ? desired.instanceCount(spec) ?? 0 : 0
         do throws(UnitFault) {
             try UnitCost.check(
                 text, spec, of: name, instances: count > 0 ? count + spec.update.surge : 1)

@@ -20,9 +20,9 @@ extension Pod {
         unit.preserved("PodSecurity", &rights)
         security = rights ?? PodSecurity()
         unit.preserved("RestartPolicy", &restart)
-        var patience: Int? = grace ?? Pod.usualGrace
-        unit.number("--stop-timeout", &patience)
-        grace = patience == Pod.usualGrace ? nil : patience
+        var stopTimeout: Int? = grace ?? Pod.usualGrace
+        unit.number("--stop-timeout", &stopTimeout)
+        grace = stopTimeout == Pod.usualGrace ? nil : stopTimeout
         let network = "${\(UnitAddress.networkVariable)}"
         unit.ignore(["--network"]) { $0 == network }
         if !unit.isReading, needsFixedAddress { unit.integration("--network", network) }

@@ -28,7 +28,7 @@ extension Workload {
         unit.exchangeService(names, nil, endsByItself: endsByItself)
         unit.derived("Service/Restart", [template.pod.systemdRestart])
         if !endsByItself { unit.integration("Service/TimeoutStartSec", "15min") }
-        unit.derived("Service/TimeoutStopSec", ["\(template.pod.patience + 10)"])
+        unit.derived("Service/TimeoutStopSec", ["\(template.pod.stopTimeout + 10)"])
         let isUsual = unit.isReading || container.name == names.name
         var called = isUsual ? nil : container.name
         unit.preserved("Container", &called)
@@ -106,8 +106,8 @@ extension Workload {
         if ends || unit.isReading { unit.integration("Service/RemainAfterExit", "yes") }
         unit.derived("Service/Restart", [ends ? "on-failure" : pod.systemdRestart])
         unit.integration("Service/TimeoutStartSec", ends ? "infinity" : "15min")
-        unit.derived("Service/TimeoutStopSec", ["\(pod.patience + 10)"])
-        unit.derived("--stop-timeout", ["\(pod.patience)"])
+        unit.derived("Service/TimeoutStopSec", ["\(pod.stopTimeout + 10)"])
+        unit.derived("--stop-timeout", ["\(pod.stopTimeout)"])
         let context = podContext(names, container.name)
         container.exchange(&unit, context)
         context.pod.deriveFiles(&unit, names, container, part: container.name)
@@ -147,7 +147,7 @@ extension Workload {
 }
 
 extension Pod {
-    fileprivate var patience: Int { grace ?? Pod.usualGrace }
+    fileprivate var stopTimeout: Int { grace ?? Pod.usualGrace }
 
     /// What systemd does when a container has ended.
     fileprivate var systemdRestart: String {

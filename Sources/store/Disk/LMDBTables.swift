@@ -123,24 +123,24 @@ package final class LMDBWriter: WritableTables {
     }
 
     /// Its place is its address in the map.
-    package func bookmark(_ key: Bytes) -> Bookmark {
+    package func locate(_ key: Bytes) -> RecordLocation {
         before.get(.current, key) { record in
             guard let record else { return .none }
             return unsafe record.withUnsafeBytes {
-                Bookmark(place: Int(bitPattern: $0.baseAddress), count: $0.count)
+                RecordLocation(place: Int(bitPattern: $0.baseAddress), count: $0.count)
             }
         }
     }
 
-    package func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) {
+    package func visit(_ location: RecordLocation, _ body: (Bytes) -> Void) {
         let record = unsafe UnsafeBufferPointer<UInt8>(
-            start: UnsafePointer(bitPattern: bookmark.place), count: bookmark.count)
+            start: UnsafePointer(bitPattern: location.place), count: location.count)
         body(unsafe Bytes(_unsafeElements: record))
     }
 
-    package func prefetch(_ bookmark: Bookmark) {
-        guard let start = unsafe UnsafeRawPointer(bitPattern: bookmark.place) else { return }
-        unsafe prefetchMemory(start, min(bookmark.count, Cursor.pageBytes))
+    package func prefetch(_ location: RecordLocation) {
+        guard let start = unsafe UnsafeRawPointer(bitPattern: location.place) else { return }
+        unsafe prefetchMemory(start, min(location.count, Cursor.pageBytes))
     }
 
     package func get<R>(_ table: Table, _ key: Bytes, _ body: (Bytes?) -> R) -> R {

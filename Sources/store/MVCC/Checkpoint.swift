@@ -55,17 +55,17 @@ package struct Checkpoint: Sendable {
     ///
     /// Events are written as they came, and a key's page lies anywhere: to search it for each event would be
     /// to wait for the memory a dozen times. So the place is noted here, on the way from page to page.
-    private func writeKeys(into tables: some WritableTables) -> [Bookmark] {
-        var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
+    private func writeKeys(into tables: some WritableTables) -> [RecordLocation] {
+        var replaced = [RecordLocation](repeating: .none, count: overlay.versions.keys.count)
         overlay.handfuls { numbers in
             foresee(numbers, in: tables)
             for index in numbers.indices { replaced.prefetch(keyNumber(of: numbers[index])) }
             for index in numbers.indices {
                 let number = numbers[index]
-                let bookmark = tables.bookmark(overlay.versions.key(of: number))
-                detach(bookmark, in: tables)
+                let location = tables.locate(overlay.versions.key(of: number))
+                detach(location, in: tables)
                 write(number, into: tables)
-                replaced[keyNumber(of: number)] = bookmark
+                replaced[keyNumber(of: number)] = location
                 tables.pause()
             }
         }
@@ -83,7 +83,7 @@ package struct Checkpoint: Sendable {
     }
 
     private func writeEvents(
-        from first: Revision, _ replaced: [Bookmark], into tables: some WritableTables
+        from first: Revision, _ replaced: [RecordLocation], into tables: some WritableTables
     ) {
         let next = successors()
         var event: [UInt8] = []
@@ -109,7 +109,7 @@ package struct Checkpoint: Sendable {
     /// Asks for what the tables had of the keys of the next batch of versions. Each lies on another page of
     /// the map, and the processor looks several of those up at once only if nothing comes between.
     private func prefetch(
-        _ replaced: [Bookmark], behind number: UInt32, in tables: some WritableTables
+        _ replaced: [RecordLocation], behind number: UInt32, in tables: some WritableTables
     ) {
         let handful = UInt32(Versions.NumberBatch.count)
         guard number % handful == 0, Int(number + 2 * handful) <= overlay.versions.count else {
@@ -133,9 +133,9 @@ package struct Checkpoint: Sendable {
     }
 
     /// The tables' version of a key leaves its lease.
-    func detach(_ bookmark: Bookmark, in tables: some WritableTables) {
+    func detach(_ location: RecordLocation, in tables: some WritableTables) {
         var replaced: Layout.Header?
-        tables.visit(bookmark) { record in
+        tables.visit(location) { record in
             if !record.isEmpty { replaced = Layout.Header(record) }
         }
         guard let replaced, replaced.facts.lease != .none else { return }

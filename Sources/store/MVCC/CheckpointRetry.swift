@@ -12,15 +12,15 @@ extension Checkpoint {
     /// compacted, and the caller removes them.
     func writeUncompacted(into tables: some WritableTables) {
         tables.delete(.history, from: Bytes(), to: nil)
-        var replaced = [Bookmark](repeating: .none, count: overlay.versions.keys.count)
+        var replaced = [RecordLocation](repeating: .none, count: overlay.versions.keys.count)
         var tombstones: [UInt32] = []
         overlay.handfuls { numbers in
             for index in numbers.indices {
                 let number = numbers[index]
                 let version = overlay.versions[number]
-                let bookmark = tables.bookmark(overlay.versions.key(of: number))
-                detach(bookmark, in: tables)
-                replaced[keyNumber(of: number)] = bookmark
+                let location = tables.locate(overlay.versions.key(of: number))
+                detach(location, in: tables)
+                replaced[keyNumber(of: number)] = location
                 guard !version.isLive else {
                     write(number, into: tables)
                     continue
@@ -34,7 +34,9 @@ extension Checkpoint {
         writeUncompactedEvents(replaced, into: tables)
     }
 
-    private func writeUncompactedEvents(_ replaced: [Bookmark], into tables: some WritableTables) {
+    private func writeUncompactedEvents(
+        _ replaced: [RecordLocation], into tables: some WritableTables
+    ) {
         let next = successors()
         var event: [UInt8] = []
         var historyIndex = HistoryIndexWriter()

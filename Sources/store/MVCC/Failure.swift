@@ -7,7 +7,7 @@ package enum Failure: Swift.Error, Equatable, Sendable {
     case invalidRange
     /// The key whose value or lease was to be kept does not exist.
     case keyNotFound
-    /// A value, or a lease, was given together with the wish to keep the present one.
+    /// A value, or a lease, was given together with the option to keep the present one.
     case valueGiven, leaseGiven
     case leaseNotFound(LeaseID)
     case leaseExists(LeaseID)

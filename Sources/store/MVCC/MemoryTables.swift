@@ -4,7 +4,7 @@ package import Base
 package final class MemoryTables: WritableTables {
     private typealias Sorted = SortedRuns<[UInt8]>
     private var tables: [Sorted]
-    private var bookmarked: [[UInt8]] = []
+    private var located: [[UInt8]] = []
 
     package init() {
         tables = Table.allCases.map { _ in Sorted() }
@@ -36,17 +36,17 @@ package final class MemoryTables: WritableTables {
     }
 
     package func walk(_ table: Table?) {
-        if table == nil { bookmarked.removeAll() }
+        if table == nil { located.removeAll() }
     }
 
-    package func bookmark(_ key: Bytes) -> Bookmark {
+    package func locate(_ key: Bytes) -> RecordLocation {
         guard let record = tables[Int(Table.current.rawValue)][key] else { return .none }
-        bookmarked.append(record)
-        return Bookmark(place: bookmarked.count - 1, count: record.count)
+        located.append(record)
+        return RecordLocation(place: located.count - 1, count: record.count)
     }
 
-    package func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) {
-        let record = bookmark.count == 0 ? [] : bookmarked[bookmark.place]
+    package func visit(_ location: RecordLocation, _ body: (Bytes) -> Void) {
+        let record = location.count == 0 ? [] : located[location.place]
         body(record.span)
     }
 

@@ -1,4 +1,4 @@
-/// A wish to read.
+/// A request to read a range of keys.
 package struct RangeQuery: Equatable, Sendable {
     /// What pairs are sorted by; those that are equal in it stand in ascending order of key.
     package enum Target: Equatable, Sendable { case key, version, create, mod, value }

@@ -73,21 +73,21 @@ package protocol WritableTables: Tables {
 
     /// Where the record of a key of `current` is, which this transaction has not written yet. It stays there,
     /// whatever is written, until `walk(nil)`.
-    func bookmark(_ key: Bytes) -> Bookmark
+    func locate(_ key: Bytes) -> RecordLocation
     /// Hands that record to `body`; no bytes when there was none.
-    func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void)
+    func visit(_ location: RecordLocation, _ body: (Bytes) -> Void)
     /// A hint that it will soon be visited.
-    func prefetch(_ bookmark: Bookmark)
+    func prefetch(_ location: RecordLocation)
 }
 
 /// Where a record is. Public, to be inlined where the tables are.
-public struct Bookmark {
+public struct RecordLocation {
     /// Means something to the tables that made it.
     public var place: Int
     /// Bytes of the record.
     public var count: Int
 
-    @inlinable public static var none: Bookmark { Bookmark(place: 0, count: 0) }
+    @inlinable public static var none: RecordLocation { RecordLocation(place: 0, count: 0) }
 
     @inlinable
     public init(place: Int, count: Int) {
@@ -115,5 +115,5 @@ extension WritableTables {
     }
 
     package func pause() {}
-    package func prefetch(_ bookmark: Bookmark) {}
+    package func prefetch(_ location: RecordLocation) {}
 }

@@ -77,16 +77,16 @@ private final class UnwrittenTables: WritableTables {
         if table == nil { headers.removeAll() }
     }
 
-    func bookmark(_ key: Bytes) -> Bookmark {
+    func locate(_ key: Bytes) -> RecordLocation {
         base.get(.current, key) { version in
             guard let version else { return .none }
             headers.append(version.extracting(..<Layout.Header.size).array)
-            return Bookmark(place: headers.count - 1, count: Layout.Header.size)
+            return RecordLocation(place: headers.count - 1, count: Layout.Header.size)
         }
     }
 
-    func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) {
-        let header = bookmark.count == 0 ? [] : headers[bookmark.place]
+    func visit(_ location: RecordLocation, _ body: (Bytes) -> Void) {
+        let header = location.count == 0 ? [] : headers[location.place]
         body(header.span)
     }
 }

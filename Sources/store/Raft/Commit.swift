@@ -43,7 +43,7 @@ extension Raft {
         replicateToAll(into: &effects)
         guard memberships.index <= commitIndex, !membership.isJoint else { return }
         leadership.prune(to: membership, keeping: settings.id)
-        if !hasSeat { leave(into: &effects) }
+        if !isVoting { leave(into: &effects) }
     }
 
     /// Until then a leader does not know what is committed (section 6.4).

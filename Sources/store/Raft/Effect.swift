@@ -53,7 +53,7 @@ package enum ChangeRefusal: Equatable, Sendable {
     /// Another change, a transfer or the start of this reign is under way: ask again.
     case busy
     case unknownMember
-    /// The member already has the seat that was asked for.
+    /// The member already has the suffrage that was asked for.
     case alreadyMember
     /// Too few of the voters to come are in touch.
     case quorumAtRisk

@@ -42,9 +42,9 @@ struct Ballot: Equatable {
 extension Raft {
     /// Only voters stand; a learner or one that was removed keeps quiet. One whose removal is not
     /// known to be committed still stands, since it may be the only one that can (section 4.2.2).
-    var mayLead: Bool { eligibility.isEligible && hasSeat }
+    var mayLead: Bool { eligibility.isEligible && isVoting }
 
-    var hasSeat: Bool {
+    var isVoting: Bool {
         membership.isVoter(settings.id) || memberships.at(commitIndex).isVoter(settings.id)
     }
 

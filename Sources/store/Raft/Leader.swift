@@ -12,7 +12,7 @@ extension Raft {
         leader = settings.id
         ballot = Ballot()
         leadership = Leadership()
-        leadership.seat(membership, next: log.lastIndex.next, now: now)
+        leadership.track(membership, next: log.lastIndex.next, now: now)
         leadership.uncommitted = log.size(after: commitIndex, through: log.lastIndex)
         if leadership.uncommitted > 0 { CoverageMark.entriesInherited.mark() }
         if membership.isJoint { CoverageMark.leaderInJointMembership.mark() }

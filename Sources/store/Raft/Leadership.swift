@@ -24,7 +24,7 @@ struct Leadership: Equatable {
     subscript(id: MemberID) -> Progress? { progress.first { $0.id == id } }
 
     /// Takes up new members and marks voters. Who has left stays until `prune`, to hear of it.
-    mutating func seat(_ membership: Membership, next: LogIndex, now: Instant) {
+    mutating func track(_ membership: Membership, next: LogIndex, now: Instant) {
         precondition(membership.members.contains { $0.suffrage == .voter }, "somebody votes")
         precondition(membership.members.count <= Limits.members, "a membership has its limit")
         isJoint = membership.isJoint

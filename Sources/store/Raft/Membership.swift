@@ -20,11 +20,11 @@ package struct Membership: Equatable, Sendable {
         package var context: [UInt8]
 
         package init(
-            id: MemberID, suffrage seat: Suffrage = .voter, outgoing: Bool = false,
+            id: MemberID, suffrage: Suffrage = .voter, outgoing: Bool = false,
             context: [UInt8] = []
         ) {
             self.id = id
-            self.suffrage = seat
+            self.suffrage = suffrage
             self.outgoing = outgoing
             self.context = context
         }

@@ -1,7 +1,7 @@
 internal import Base
 
-/// Who belongs: chapter 4. Every wish becomes the membership wanted in the end; there is one way to
-/// get there.
+/// Membership changes (chapter 4). Every request is turned into its final membership, and one
+/// procedure leads to any of them.
 extension Raft {
     mutating func change(_ change: MembershipChange, into effects: inout [Effect]) {
         precondition(role != .leader || !leadership.progress.isEmpty, "a leader tracks the members")
@@ -54,7 +54,7 @@ extension Raft {
         precondition(self.membership != membership || !membership.isJoint, "something changes")
         precondition(role == .leader, "only leaders appoint")
         write(.membership(membership), into: &effects)
-        leadership.seat(membership, next: log.lastIndex, now: now)
+        leadership.track(membership, next: log.lastIndex, now: now)
         precondition(self.membership == membership, "the newest one is in force")
         withdrawTransfer(into: &effects)
     }
@@ -76,11 +76,11 @@ extension Raft {
     private func target(of change: MembershipChange) -> Result<Membership, ChangeRefusal> {
         switch change {
         case .add(let id, let context): adding(id, context)
-        case .promote(let id): seating(id, .voter)
-        case .demote(let id): seating(id, .learner)
+        case .promote(let id): assigning(id, .voter)
+        case .demote(let id): assigning(id, .learner)
         case .remove(let id): editing(id) { $0.suffrage = .none }
         case .update(let id, let context): editing(id) { $0.context = context }
-        case .set(let voters, let learners): seating(voters, learners)
+        case .set(let voters, let learners): assigning(voters, learners)
         }
     }
 
@@ -96,12 +96,12 @@ extension Raft {
         return .success(Membership(members: members.sorted { $0.id < $1.id }))
     }
 
-    private func seating(
-        _ id: MemberID, _ seat: Membership.Suffrage
+    private func assigning(
+        _ id: MemberID, _ suffrage: Membership.Suffrage
     ) -> Result<Membership, ChangeRefusal> {
-        precondition(seat != .none, "who is to go is removed")
-        guard membership[id]?.suffrage != seat else { return .failure(.alreadyMember) }
-        return editing(id) { $0.suffrage = seat }
+        precondition(suffrage != .none, "who is to go is removed")
+        guard membership[id]?.suffrage != suffrage else { return .failure(.alreadyMember) }
+        return editing(id) { $0.suffrage = suffrage }
     }
 
     private func editing(
@@ -117,7 +117,7 @@ extension Raft {
         return .success(Membership(members: members.filter { $0.suffrage != .none }))
     }
 
-    private func seating(
+    private func assigning(
         _ voters: [MemberID], _ learners: [MemberID]
     ) -> Result<Membership, ChangeRefusal> {
         precondition(!membership.isJoint, "one change at a time")

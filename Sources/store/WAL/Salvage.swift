@@ -3,11 +3,10 @@ internal import Base
 extension WAL {
     /// What can be made of a damaged log.
     ///
-    /// Picture a minute book that lost a page. If everything on and before that page was copied into
-    /// the annals long ago, the book is as good as whole: its front is torn off. If not, the pages
-    /// before it are copied into a new book, in which the missing ones are to be dictated anew by
-    /// others; and until that is done the damaged book is kept as it is, for as long as it lies there
-    /// it tells whoever opens the drawer that something is missing.
+    /// If the checkpoint holds everything up to and including the damage, nothing is lost, and the
+    /// front of the log is dropped. Otherwise the entries before the damage are copied into a new log,
+    /// and the other members must send the missing ones again. Until they have, the damaged log is
+    /// kept unchanged: its presence shows at each start that entries are missing.
     package enum Salvage: Equatable, Sendable {
         /// The damage lies in what the checkpoint holds. `drops` takes those segments away.
         case whole(WAL, [Record], drops: [Write], cut: TornTail?)

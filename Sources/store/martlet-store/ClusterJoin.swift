@@ -20,15 +20,15 @@ enum ClusterJoin {
         _ options: Options, at first: Address, _ keyring: Keyring?
     ) throws(StartupError) -> ClusterBootstrap {
         var address = first
-        var patience = retries
+        var retriesLeft = retries
         var backoff = Backoff(
             first: firstPause, longest: longestPause,
             generator: SeededGenerator(seed: Loop.seed(), name: "join"))
         for _ in 0...(redirects + retries) {
             switch requestJoin(options, at: address, keyring) {
             case .success(let response): return try bootstrap(options, response)
-            case .failure(let failure) where patience > 0 && isTransient(failure):
-                patience -= 1
+            case .failure(let failure) where retriesLeft > 0 && isTransient(failure):
+                retriesLeft -= 1
                 pause(for: backoff.pause())
             case .failure(let failure) where failure.code == .versionTooLow:
                 throw .tooOld(errorMessage(failure, address))

@@ -15,7 +15,7 @@ struct Probes {
     private var last: UInt32 = 0
 
     /// How long a quorum may take to confirm one.
-    static let patience = Instant.Span.seconds(2)
+    static let timeout = Instant.Span.seconds(2)
 
     mutating func add(_ then: @escaping (Bool) -> Void) -> UInt32 {
         last = last == .max ? 1 : last + 1
@@ -84,7 +84,7 @@ extension Shell {
 
     private func ready(_ request: EndpointRequest, _ answer: @escaping MetricsServer.Respond) {
         let checks =
-            [store.corruptionCheck, store.localReadCheck, store.seatCheck]
+            [store.corruptionCheck, store.localReadCheck, store.nonLearnerCheck]
         confirm { self.report(checks + [$0], request, answer) }
     }
 
@@ -93,7 +93,7 @@ extension Shell {
             let fault = isConfirmed ? nil : "timed out waiting for a quorum to confirm a read"
             then(HealthCheck("linearizable_read", fault))
         }
-        store.probe(stream: number, deadline: loop.now + Probes.patience, at: loop.now)
+        store.probe(stream: number, deadline: loop.now + Probes.timeout, at: loop.now)
     }
 
     /// Lists each check if `?verbose` is set or one has failed.

@@ -47,7 +47,7 @@ final class PeerLinks {
     /// Since when we are told that another process is this member, and when last.
     private var taken: (since: Instant, last: Instant)?
     /// So long it may be an earlier life of ours that others have not missed yet.
-    private static let takenPatience = Instant.Span.seconds(5)
+    private static let takenGracePeriod = Instant.Span.seconds(5)
 
     private struct Caller {
         let number: UInt64
@@ -149,10 +149,10 @@ final class PeerLinks {
         case .identityTaken:
             let now = loop.now
             let since = taken.flatMap {
-                now.since($0.last) < PeerLinks.takenPatience ? $0.since : nil
+                now.since($0.last) < PeerLinks.takenGracePeriod ? $0.since : nil
             }
             taken = (since ?? now, now)
-            guard now.since(since ?? now) >= PeerLinks.takenPatience else { return }
+            guard now.since(since ?? now) >= PeerLinks.takenGracePeriod else { return }
             onState?(.duplicateMember(goaway.message))
         default: break
         }

@@ -119,7 +119,7 @@ final class Shell {
         scrubber = Worker(on: loop, name: "scrub") { segments }
         timer = Timer(on: loop) { [weak self] _ in self?.tick() }
         spaceTimer = Timer(on: loop) { [weak self] _ in self?.measureSpace() }
-        spaceTimer?.start(every: Shell.spacePatience)
+        spaceTimer?.start(every: Shell.spaceRetryInterval)
         thrift = MemoryTrimmer(on: loop) { [weak self] in self?.rest($0) }
         measureSpace()
         links.onMessage = { [weak self] in
@@ -441,7 +441,7 @@ final class Shell {
     // MARK: Disk
 
     /// How long to wait before a write that found no space is tried again.
-    private static let spacePatience = Instant.Span.seconds(1)
+    private static let spaceRetryInterval = Instant.Span.seconds(1)
 
     /// While things come in one by one, the write that one leads to is done here: waking the log's thread and
     /// being woken by it would take as long as the disk. Where that is slow it may become slower, and must
@@ -490,7 +490,7 @@ final class Shell {
                 timer.close()
                 self?.write(job)
             }
-            return again.start(after: Shell.spacePatience)
+            return again.start(after: Shell.spaceRetryInterval)
         }
         if let failure { return stop(failure) }
         switch job {

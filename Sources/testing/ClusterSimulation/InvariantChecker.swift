@@ -101,7 +101,7 @@ struct InvariantChecker {
     /// Whether its new unit file fits on no machine where it works, so that it keeps the old one,
     /// with a recorded reason.
     private func isCramped(
-        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, on place: String,
+        _ name: UnitName, _ desired: DesiredUnitRecord, _ unitSpec: UnitSpec, on place: String,
         _ view: LeaderView, _ world: World
     ) -> Bool {
         guard view.pendingReason(name.description) != nil, let machine = view.machine(place) else {
@@ -119,7 +119,7 @@ struct InvariantChecker {
     /// Whether the desired unit file could start on the machine. A cordon or a label does not keep
     /// it from a machine where the unit is assigned, but a lack of room for a new file does.
     private func fits(
-        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, on place: String,
+        _ name: UnitName, _ desired: DesiredUnitRecord, _ unitSpec: UnitSpec, on place: String,
         _ view: LeaderView, _ world: World
     ) -> Bool {
         let unit = name.description
@@ -137,7 +137,7 @@ struct InvariantChecker {
     }
 
     private func divergence(
-        _ name: UnitName, _ desired: UnitWish, _ unitSpec: UnitSpec, _ view: LeaderView,
+        _ name: UnitName, _ desired: DesiredUnitRecord, _ unitSpec: UnitSpec, _ view: LeaderView,
         _ world: World
     ) -> String? {
         let unit = name.description

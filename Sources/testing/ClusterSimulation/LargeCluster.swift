@@ -69,7 +69,7 @@ package final class LargeCluster {
             var faults: [UnitFault] = []
             let unitSpec = UnitSpec(UnitFile(text), of: name, &faults)
             precondition(faults.isEmpty, "the benchmark's unit files are valid")
-            let desired = UnitWish(text: text, target: .launched).placementState(unitSpec)
+            let desired = DesiredUnitRecord(text: text, target: .launched).placementState(unitSpec)
             services.append(Service(name: name, desired: desired))
         }
     }

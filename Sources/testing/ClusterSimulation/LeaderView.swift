@@ -9,7 +9,7 @@ import Wire
 /// A simple, independent copy of what a leader has received. Its decisions are checked against this
 /// view, because it cannot act on changes that have not reached it.
 struct LeaderView {
-    private(set) var desiredStates: [String: UnitWish] = [:]
+    private(set) var desiredStates: [String: DesiredUnitRecord] = [:]
     /// The units that each desired state stands for: itself, or the instances of a template.
     private var members: [String: [UnitName]] = [:]
     /// By machine, the units that have an assignment or a report there.
@@ -57,7 +57,7 @@ struct LeaderView {
         }
     }
 
-    private mutating func set(_ unit: String, _ desired: UnitWish?) {
+    private mutating func set(_ unit: String, _ desired: DesiredUnitRecord?) {
         let name = try! UnitName(unit)
         desiredStates[unit] = desired
         members[unit] = desired.map {
@@ -208,8 +208,8 @@ struct LeaderView {
     // MARK: Desired state
 
     /// Every unit with its desired state, with templates expanded into instances.
-    var wanted: [(name: UnitName, wish: UnitWish)] {
-        var wanted: [(name: UnitName, wish: UnitWish)] = []
+    var wanted: [(name: UnitName, desired: DesiredUnitRecord)] {
+        var wanted: [(name: UnitName, desired: DesiredUnitRecord)] = []
         for unit in desiredStates.keys.sorted() {
             let desired = desiredStates[unit]!
             for name in members[unit]!
@@ -221,8 +221,8 @@ struct LeaderView {
     }
 
     /// The units that should be loaded or run, are on no registered machine, and have no reason.
-    var unexplained: [(name: UnitName, wish: UnitWish)] {
-        var found: [(name: UnitName, wish: UnitWish)] = []
+    var unexplained: [(name: UnitName, desired: DesiredUnitRecord)] {
+        var found: [(name: UnitName, desired: DesiredUnitRecord)] = []
         for (unit, names) in members {
             for name in names
             where !isOnRegisteredMachine(name.description) && pendingReason(name.description) == nil
@@ -236,7 +236,7 @@ struct LeaderView {
     }
 
     /// The unit's desired state, or nil if it is inactive. `surplus` allows for surge instances.
-    func desiredState(of name: UnitName, surplus: Int = 0) -> UnitWish? {
+    func desiredState(of name: UnitName, surplus: Int = 0) -> DesiredUnitRecord? {
         if let own = desiredStates[name.description] { return own.target == .inactive ? nil : own }
         guard let number = name.instance.flatMap({ Int($0) }),
             let desired = name.template.flatMap({ desiredStates[$0.description] }),
@@ -282,9 +282,10 @@ struct LeaderView {
     /// good one, so that it can be rolled back.
     func withGlobalUnitsUpdated(_ world: World) -> LeaderView {
         var view = self
-        for (name, wish) in wanted where world.unitSpec(wish.text, of: name)?.isGlobal == true {
+        for (name, desired) in wanted where world.unitSpec(desired.text, of: name)?.isGlobal == true
+        {
             for machine in places(name.description) {
-                view.assignments[name.description]?[machine]?.text = wish.text
+                view.assignments[name.description]?[machine]?.text = desired.text
             }
             if let update = rollouts[name.description], update.phase == .stopped,
                 let good = world.unitSpec(update.before, of: name), good.isGlobal

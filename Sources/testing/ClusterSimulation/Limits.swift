@@ -18,7 +18,7 @@ enum Limits {
     static let clocks = [5, 60, 3_600, 100_000_000]
     /// As the client has them.
     static let attempt = Instant.Span.seconds(2)
-    static let patience = Instant.Span.seconds(5)
+    static let callTimeout = Instant.Span.seconds(5)
     static let recordLife: UInt64 = 10
     static let recordRest = Instant.Span.milliseconds(500)
     static let records = 100
@@ -39,7 +39,7 @@ enum Limits {
     static let thaw = Instant.Span.seconds(3)
     static let removalPoll = Instant.Span.seconds(2)
     /// How long the database is down after the faults until the operator looks at the problems.
-    static let operatorPatience = Instant.Span.seconds(40)
+    static let operatorDelay = Instant.Span.seconds(40)
 
     // MARK: Runs with an application
 

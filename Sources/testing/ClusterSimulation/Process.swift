@@ -70,15 +70,15 @@ final class Process {
         return true
     }
 
-    /// Asks until there is an answer, or patience ends: then nil. The store may have done it all the same,
-    /// and more than once.
+    /// Repeats the call until there is an answer, or gives nil after the timeout. Even then the store may
+    /// have applied it, and more than once.
     func ask<Answer>(
-        for patience: Instant.Span = Limits.patience,
+        for timeout: Instant.Span = Limits.callTimeout,
         while isWanted: @escaping () -> Bool = { true },
         _ call: @escaping (inout SimulatedStore) -> Answer,
         then: @escaping (Answer?) -> Void
     ) {
-        attempt(until: world.now + patience, isWanted, call, then)
+        attempt(until: world.now + timeout, isWanted, call, then)
     }
 
     private func attempt<Answer>(

@@ -14,9 +14,9 @@ struct Scenario {
     var repetition: UInt64
     /// Of a million starts so many fail without a reason.
     var failure: UInt64
-    /// Between two wishes.
+    /// The time between two changes of desired state.
     var think: Instant.Span
-    /// Wishes with which the world begins, for each machine.
+    /// The units that are desired at the start, for each machine.
     var fill: Int
     /// Between two accidents of a kind, on average; nil: there are none.
     var faultIntervals: [Instant.Span?]

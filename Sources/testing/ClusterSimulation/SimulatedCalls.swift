@@ -73,7 +73,7 @@ extension StoreRequest {
 extension StoreTimeout {
     fileprivate var span: Instant.Span {
         switch self {
-        case .standard: Limits.patience
+        case .standard: Limits.callTimeout
         case .after(let span): span
         case .never: .seconds(1_000_000)
         }

@@ -130,11 +130,11 @@ final class SimulatedUsers {
         }
     }
 
-    private var desiredStates: [(name: String, wish: UnitWish)] {
+    private var desiredStates: [(name: String, desired: DesiredUnitRecord)] {
         world.store.range(SystemKeys.units).map {
             (
                 String(decoding: $0.key.dropFirst(SystemKeys.units.count), as: UTF8.self),
-                try! UnitWish(decoding: $0.value.span)
+                try! DesiredUnitRecord(decoding: $0.value.span)
             )
         }
     }
@@ -144,10 +144,10 @@ final class SimulatedUsers {
         let seed = generator.next()
         let name = number % 4 == 0 ? "t\(number)@.service" : "u\(number).service"
         let count = number % 4 == 0 ? 1 + UInt32(generator.below(5)) : 0
-        submit(name, UnitWish(text: text(seed), target: .launched, count: count))
+        submit(name, DesiredUnitRecord(text: text(seed), target: .launched, count: count))
     }
 
-    private func change(_ body: (inout UnitWish) -> Void) {
+    private func change(_ body: (inout DesiredUnitRecord) -> Void) {
         let desiredStates = desiredStates
         guard !desiredStates.isEmpty else { return }
         var (name, desired) = generator.pick(desiredStates)
@@ -164,7 +164,7 @@ final class SimulatedUsers {
         write(.delete(SystemKeys.units + Array(name.utf8)))
     }
 
-    private func submit(_ name: String, _ desired: UnitWish) {
+    private func submit(_ name: String, _ desired: DesiredUnitRecord) {
         guard let unitSpec = world.unitSpec(desired.text, of: try! UnitName(name)) else { return }
         var desired = desired
         desired.text = world.volumes.decorate(desired.text, of: name)

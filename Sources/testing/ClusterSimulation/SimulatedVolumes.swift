@@ -140,12 +140,12 @@ final class SimulatedVolumes {
         guard !current.isEmpty else { return }
         let record = generator.pick(current)
         let replacement = generator.once(in: 3) ? generator.pick(world.nodes).name : nil
-        let wishes: [String: UnitWish] = values(under: SystemKeys.units)
+        let desiredUnits: [String: DesiredUnitRecord] = values(under: SystemKeys.units)
         guard
             let change = try? Abandonment(
                 .init(record.name, machine: record.machine, replacement: replacement),
                 records: records, machines: values(under: SystemKeys.machines),
-                files: wishes.mapValues(\.text))
+                files: desiredUnits.mapValues(\.text))
         else { return }
         world.note(
             "user: abandon \(change.lost.map { "\($0.name) of \($0.unit)" }) on \(record.machine), "

@@ -22,7 +22,7 @@ enum Limits {
     /// say anything that is wrong.
     static let lastWords = Instant.Span.seconds(8)
     /// How long a client waits for one answer.
-    static let patience = Instant.Span.seconds(12)
+    static let callTimeout = Instant.Span.seconds(12)
     /// Events of one world; more mean that it runs in circles.
     static let events: UInt64 = 10_000_000
     /// Members that one world may ever see, those that join later counted.

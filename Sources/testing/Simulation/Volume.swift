@@ -55,6 +55,6 @@ final class MeteredTables: WritableTables {
 
     func delete(_ table: Table, _ key: Bytes) { tables.delete(table, key) }
     func walk(_ table: Table?) { tables.walk(table) }
-    func bookmark(_ key: Bytes) -> Bookmark { tables.bookmark(key) }
-    func visit(_ bookmark: Bookmark, _ body: (Bytes) -> Void) { tables.visit(bookmark, body) }
+    func locate(_ key: Bytes) -> RecordLocation { tables.locate(key) }
+    func visit(_ location: RecordLocation, _ body: (Bytes) -> Void) { tables.visit(location, body) }
 }

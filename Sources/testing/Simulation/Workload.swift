@@ -203,7 +203,7 @@ struct Workload {
         "", "", "a*", "dir/*", "dir/**", "**1*", "?[0-4]*", "[!a]*", "\\b?*", "**2", "*",
     ].map { Array($0.utf8) }
 
-    /// The same watch, with what else can be wished of it.
+    /// The same watch, with further options.
     func sift(_ request: WatchRequest, _ generator: inout SeededGenerator) -> WatchRequest {
         var request = request
         request.keysOnly = generator.once(in: 3)

@@ -23,20 +23,20 @@ extension World {
 
     /// First what everything else needs, then anything.
     private func nextChange(_ generator: inout SeededGenerator) -> AccessChange {
-        let book = ledger.access
+        let model = ledger.access
         let root = AccessModel.root
-        guard let administrator = book.users[root] else { return .addUser(root) }
+        guard let administrator = model.users[root] else { return .addUser(root) }
         guard administrator.roles.contains(root) else { return .give(root, root) }
         let name = "u\(generator.draw(1...max(1, plan.clients - 1)))"
         let role = generator.pick(["most", "few", "some"])
-        if book.users[name] == nil { return .addUser(name) }
-        if book.roles[role] == nil { return .addRole(role) }
-        if !book.isEnabled, let need = need(of: name, book) { return need }
+        if model.users[name] == nil { return .addUser(name) }
+        if model.roles[role] == nil { return .addRole(role) }
+        if !model.isEnabled, let need = need(of: name, model) { return need }
         switch generator.below(20) {
         case 0: return .disable
         case 1...4: return .enable
         case 5...9: return .permit(role, permission(&generator))
-        case 10: return .withdraw(role, book.roles[role]!.first ?? permission(&generator))
+        case 10: return .withdraw(role, model.roles[role]!.first ?? permission(&generator))
         case 11...14: return .give(role, name)
         case 15: return .take(role, name)
         case 16: return generator.coin() ? .deleteUser(name) : .deleteRole(role)
@@ -45,12 +45,12 @@ extension World {
     }
 
     /// Before rights are asked for, most may do most.
-    private func need(of name: String, _ book: AccessModel) -> AccessChange? {
-        if book.roles["most"]?.isEmpty == true {
+    private func need(of name: String, _ model: AccessModel) -> AccessChange? {
+        if model.roles["most"]?.isEmpty == true {
             return .permit(
                 "most", Permission(space: .keys, mode: .readWrite, key: [0], rangeEnd: [0]))
         }
-        return book.users[name]!.roles.isEmpty && book.roles["most"] != nil
+        return model.users[name]!.roles.isEmpty && model.roles["most"] != nil
             ? .give("most", name) : nil
     }
 

@@ -12,7 +12,7 @@ extension World {
     private static let credit = 64 << 20
     private static let turnsInASecond = 200
     /// Turns, for an answer that nobody has asked to be slow.
-    private static let patience = 10 * turnsInASecond
+    private static let answerTurns = 10 * turnsInASecond
 
     func restoreElsewhere(from node: Node) throws(Violation) {
         let (head, boxes) = try backUp(node)
@@ -99,7 +99,7 @@ extension World {
         let pace: UInt64 = nodeChance.coin() ? 0 : 1_000_000
         let request = BackupRequest(bytesPerSecond: pace, serializable: true)
         let paced = pace == 0 ? 0 : World.credit / Int(pace) * World.turnsInASecond
-        let answer = try alone(node, .backup, request.encoded, turns: World.patience + paced) {
+        let answer = try alone(node, .backup, request.encoded, turns: World.answerTurns + paced) {
             part in
             guard let part = try? BackupResponse(decoding: part.span) else { return }
             head = head ?? part.head
@@ -123,7 +123,7 @@ extension World {
     /// Asks a member that hears of nobody else any more, and does its work at once: the bytes of the
     /// answer, after the parts that came before it.
     private func alone(
-        _ node: Node, _ method: Wire::Method, _ body: [UInt8], turns: Int = patience,
+        _ node: Node, _ method: Wire::Method, _ body: [UInt8], turns: Int = answerTurns,
         part: ([UInt8]) -> Void
     ) throws(Violation) -> [UInt8] {
         var time = node.clock.instant(at: now)

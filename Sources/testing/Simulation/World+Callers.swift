@@ -135,7 +135,7 @@ extension World {
         case .watch, .following: return stream
         default: break
         }
-        schedule.add(.giveUp(session: session, stream: stream), at: now + Limits.patience)
+        schedule.add(.giveUp(session: session, stream: stream), at: now + Limits.callTimeout)
         return stream
     }
 

@@ -129,7 +129,7 @@ extension World {
 
     /// Damage is limited so that it can be mended: those that are whole must be able to elect one of
     /// them, and must meet every majority that may have committed something. So no more than half of the
-    /// voters are hurt at a time, and nobody's seat changes meanwhile; and who is hurt must know of the
+    /// voters are hurt at a time, and no member's suffrage changes meanwhile; and who is hurt must know of the
     /// others from its checkpoint, for it would ask them. Worlds beyond repair do not care.
     func mayHurt(_ node: Node) -> Bool {
         guard !isHealed, !node.isRetired else { return false }

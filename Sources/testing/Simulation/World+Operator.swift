@@ -15,7 +15,7 @@ struct Administration {
         /// The new machine is not to take the lost one's place after all.
         case giveUp
 
-        var movesSeats: Bool {
+        var changesMembership: Bool {
             switch self {
             case .add, .promote, .remove, .giveUp: true
             case .move, .update: false
@@ -29,7 +29,7 @@ struct Administration {
 }
 
 extension World {
-    private var desk: Caller { callers[plan.clients] }
+    private var operatorCaller: Caller { callers[plan.clients] }
 
     var leader: Node? {
         nodes.first { $0.isUp && $0.store!.role == .leader }
@@ -83,10 +83,10 @@ extension World {
     func ask(
         _ leader: Node, _ task: Administration.Task, _ method: Wire::Method, _ body: [UInt8]
     ) {
-        hangUp(desk)
+        hangUp(operatorCaller)
         operation.task = task
-        connect(desk, to: leader.index)
-        open(.administration, desk, method, body)
+        connect(operatorCaller, to: leader.index)
+        open(.administration, operatorCaller, method, body)
     }
 
     /// The answer came, or will not come (nil).
@@ -98,7 +98,9 @@ extension World {
         }
         let isDone = error?.code == WireError().code
         if isDone { statistics.membershipChanges += 1 }
-        if task.movesSeats, error?.code.leavesOutcomeOpen ?? true { operation.isUncertain = true }
+        if task.changesMembership, error?.code.leavesOutcomeOpen ?? true {
+            operation.isUncertain = true
+        }
         guard case .add(let index) = task, index == nodes.count else { return }
         if isDone || error?.code.leavesOutcomeOpen ?? true { join(index) }
     }

@@ -28,7 +28,7 @@ struct SpaceScript {
     /// The time from the deletion to the compaction, which decides whether a checkpoint lies between.
     fileprivate let pause: Instant.Span
 
-    fileprivate static let patience = Instant.Span.seconds(20)
+    fileprivate static let timeout = Instant.Span.seconds(20)
 
     init(seed: UInt64) {
         generator = SeededGenerator(seed: seed, name: "space")
@@ -57,7 +57,7 @@ extension World {
     private var volumeBytes: Int { plan.disk.volumeBytes! }
 
     func runSpaceScript() throws(Violation) {
-        guard now.since(script.began) < SpaceScript.patience else {
+        guard now.since(script.began) < SpaceScript.timeout else {
             throw Violation(script.phase.rawValue)
         }
         if let id = script.operation, history.operations[id - 1].outcome != .pending {

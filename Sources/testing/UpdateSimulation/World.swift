@@ -109,7 +109,7 @@ final class World {
             cluster.apply(
                 .unit(
                     application.name.description,
-                    UnitWish(text: application.text, target: .launched)))
+                    DesiredUnitRecord(text: application.text, target: .launched)))
         }
         cluster.volumes = []
         (behaviours[2], kinds) = (.good, [.release])

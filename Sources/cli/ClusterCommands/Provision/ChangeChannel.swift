@@ -78,7 +78,7 @@ final class ChangeChannel {
         request.isConfirmed = true
         let confirmation = PutRequest(key: keys[0], value: request.encoded, lease: lease)
         let _: PutResponse = try session.call("confirm the change") {
-            $0.put(confirmation, patientPolicy, then: $1)
+            $0.put(confirmation, confirmationPolicy, then: $1)
         }
         return try awaitReport(request, of: machine, within: limit, after: .trial)
     }
@@ -107,7 +107,7 @@ final class ChangeChannel {
     }
 
     /// A change may restart the member that this command is connected to.
-    private var patientPolicy: CallPolicy {
+    private var confirmationPolicy: CallPolicy {
         CallPolicy(timeout: Limits.changePickup, rounds: nil, mayRepeat: true)
     }
 

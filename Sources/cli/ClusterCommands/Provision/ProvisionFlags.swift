@@ -38,7 +38,7 @@ package struct ProvisionSourceFlags: ParsableArguments {
         }
         let found = try withCommandError { () throws(Diagnostic) -> SourceData? in
             var sources = try DataSources(
-                root: target.root, patience: session.fetchTimeout, on: session.loop)
+                root: target.root, timeout: session.fetchTimeout, on: session.loop)
             sources.settings.baseURL = metadataUrl ?? sources.settings.baseURL
             sources.report = { session.terminal.printError($0.description) }
             return source == "auto"
@@ -117,7 +117,7 @@ extension CommandContext {
     func userData(_ file: String) throws(CommandError) -> SourceData {
         if SourceSettings.isURL(file) {
             return try withCommandError { () throws(Diagnostic) in
-                try DataSources(root: nil, patience: fetchTimeout, on: loop).download(file)
+                try DataSources(root: nil, timeout: fetchTimeout, on: loop).download(file)
             }
         }
         let descriptor = file == "-" ? terminal.input : try Descriptor.openToRead(file)

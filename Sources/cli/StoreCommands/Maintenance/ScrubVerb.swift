@@ -47,7 +47,7 @@ package struct ScrubVerb: Verb {
         }
     }
 
-    /// Until every pass that was begun has ended, or patience has.
+    /// Waits until every pass that was started has ended, or until the timeout.
     private func wait(
         _ session: CommandContext, _ endpoints: [MemberEndpoint],
         since first: [Result<ScrubResponse, ClientFailure>]

@@ -42,8 +42,8 @@ final class Mirror {
 
     func destinationKey(_ key: [UInt8]) -> [UInt8] { destination + key.dropFirst(prefix.count) }
 
-    /// Patience for the target: to write something twice does no harm.
-    var patience: CallPolicy {
+    /// Calls to the target may be repeated, because writing a key twice does no harm.
+    var targetPolicy: CallPolicy {
         CallPolicy(
             timeout: session.globalOptions.timeout?.span ?? Limits.importTimeout, rounds: nil,
             mayRepeat: true)
@@ -101,10 +101,10 @@ final class Mirror {
     }
 
     private func page(_ request: RangeRequest) throws(CommandError) -> RangeResponse {
-        let patience = CallPolicy(
+        let policy = CallPolicy(
             timeout: session.globalOptions.timeout?.span ?? Limits.importTimeout, rounds: nil)
         let outcome: Result<RangeResponse, ClientFailure> = source.wait {
-            self.source.range(request, patience, then: $0)
+            self.source.range(request, policy, then: $0)
         }
         switch outcome {
         case .success(let answer): return answer
@@ -124,7 +124,7 @@ final class Mirror {
         var open = 0
         for operations in MirrorBatch.batches(of: pairs.map { put($0.key, $0.value) }) {
             open += 1
-            target.transact(TxnRequest(success: operations), patience) { outcome in
+            target.transact(TxnRequest(success: operations), targetPolicy) { outcome in
                 open -= 1
                 if case .failure(let why) = outcome { failure = failure ?? why }
             }

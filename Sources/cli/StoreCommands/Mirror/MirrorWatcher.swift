@@ -133,7 +133,7 @@ final class MirrorWatcher {
         let operations = taken.compactMap(\.operation)
         guard !operations.isEmpty else { return done(batch) }
         isWriting = true
-        mirror.target.transact(TxnRequest(success: operations), mirror.patience) { outcome in
+        mirror.target.transact(TxnRequest(success: operations), mirror.targetPolicy) { outcome in
             self.isWriting = false
             switch outcome {
             case .success: self.wrote(batch, taken)

@@ -57,7 +57,7 @@ private final class TopSampler {
 
     init(_ session: CommandContext) { self.session = session }
 
-    private var patience: CallPolicy {
+    private var policy: CallPolicy {
         let span = min(
             session.globalOptions.timeout?.span ?? CommandBase.Limits.timeout,
             CommandBase.Limits.memberTimeout)
@@ -70,7 +70,7 @@ private final class TopSampler {
         found = [:]
         silent = []
         open = 1
-        client.members(patience) { outcome in
+        client.members(policy) { outcome in
             self.open -= 1
             self.members = (try? outcome.get()) ?? self.members
         }
@@ -94,7 +94,7 @@ private final class TopSampler {
 
     private func ask(_ client: Client, _ address: Address) {
         open += 1
-        client.status(of: address, patience) { outcome in
+        client.status(of: address, policy) { outcome in
             self.open -= 1
             switch outcome {
             case .failure(let failure):
@@ -116,12 +116,12 @@ private final class TopSampler {
         guard found[id] == nil else { return }
         found[id] = TopSample.Member(id: id, name: StoreReport.name(status), status: status)
         open += 2
-        client.metrics(of: address, patience) { outcome in
+        client.metrics(of: address, policy) { outcome in
             self.open -= 1
             guard let answer = try? outcome.get() else { return }
             self.found[id]?.metrics = MetricsText(String(decoding: answer.text, as: UTF8.self))
         }
-        client.slowOperations(of: address, patience) { outcome in
+        client.slowOperations(of: address, policy) { outcome in
             self.open -= 1
             guard let answer = try? outcome.get() else { return }
             self.found[id]?.slow = answer.operations

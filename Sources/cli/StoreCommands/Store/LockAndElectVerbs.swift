@@ -48,8 +48,8 @@ package struct LockVerb: Verb {
         let noWait = noWait
         let lock = "lock \(Formatting.quoted(name))"
         let holder = LockHolder(session, "acquire \(lock)", subject: lock, ttl: ttl)
-        try holder.hold(running: command) { client, lease, patience, then in
-            client.lock(LockRequest(name: name, lease: lease, noWait: noWait), patience) {
+        try holder.hold(running: command) { client, lease, policy, then in
+            client.lock(LockRequest(name: name, lease: lease, noWait: noWait), policy) {
                 then($0.map { LockHolder.Ownership(key: $0.key, token: $0.token) })
             }
         }
@@ -114,9 +114,9 @@ package struct ElectVerb: Verb {
         let holder = LockHolder(
             session, "campaign in election \(Formatting.quoted(name))",
             subject: "leadership of election \(Formatting.quoted(name))", ttl: ttl)
-        try holder.hold(lease?.signed, running: command) { client, lease, patience, then in
+        try holder.hold(lease?.signed, running: command) { client, lease, policy, then in
             let request = CampaignRequest(name: name, lease: lease, value: Array(value.utf8))
-            return client.campaign(request, patience) {
+            return client.campaign(request, policy) {
                 then($0.map { LockHolder.Ownership(key: $0.key, token: $0.token) })
             }
         }

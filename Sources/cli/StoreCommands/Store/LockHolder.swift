@@ -84,8 +84,8 @@ final class LockHolder {
         _ lease: Int64, _ interrupt: Interrupt, _ ask: Acquire
     ) throws(CommandError) -> Ownership {
         var outcome: Result<Ownership, ClientFailure>?
-        let patience = CallPolicy(timeout: session.globalOptions.timeout?.span, rounds: nil)
-        let call = ask(try session.client(), lease, patience) { outcome = $0 }
+        let policy = CallPolicy(timeout: session.globalOptions.timeout?.span, rounds: nil)
+        let call = ask(try session.client(), lease, policy) { outcome = $0 }
         while outcome == nil, !interrupt.came, loss == nil {
             _ = session.loop.run(for: .seconds(3_600)) {
                 outcome != nil || interrupt.came || self.loss != nil
@@ -189,9 +189,9 @@ final class LockHolder {
         keeper?.close()
         watch?.cancel()
         guard let client = try? session.client() else { return }
-        let patience = CallPolicy(timeout: CommandBase.Limits.releaseTimeout, mayRepeat: true)
+        let policy = CallPolicy(timeout: CommandBase.Limits.releaseTimeout, mayRepeat: true)
         let outcome: Result<LeaseRevokeResponse, ClientFailure> = client.wait {
-            client.revoke(LeaseRevokeRequest(id: lease), patience, then: $0)
+            client.revoke(LeaseRevokeRequest(id: lease), policy, then: $0)
         }
         if case .failure(let failure) = outcome, failure.code != .leaseNotFound {
             session.note(

@@ -230,7 +230,7 @@ package struct UnitExportKubernetesVerb: Verb {
     }
 }
 
-extension UnitWish {
+extension DesiredUnitRecord {
     /// The unit file, with `Count=` as set by 'martlet unit scale'.
     fileprivate var asFile: String {
         guard count > 0 else { return text }

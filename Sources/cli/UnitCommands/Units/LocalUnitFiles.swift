@@ -121,7 +121,7 @@ extension LocalUnitFile {
     /// Applies the stricter checks for a file that is about to be stored, and returns its warnings.
     /// `count` is the count from `unit scale`.
     func check(count: UInt32 = 0) throws(CommandError) -> [UnitFault] {
-        let submission = UnitSubmission(UnitWish(text: text, count: count), as: name)
+        let submission = UnitSubmission(DesiredUnitRecord(text: text, count: count), as: name)
         guard submission.faults.isEmpty else { throw invalid(submission.faults) }
         return submission.warnings
     }

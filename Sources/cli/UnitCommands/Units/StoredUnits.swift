@@ -29,7 +29,7 @@ extension CommandContext {
 
     /// Modifies existing units, all or none. `edit` is given each unit's stored spec.
     func modifyUnits(
-        _ names: [UnitName], _ edit: (UnitWish) throws(CommandError) -> UnitEdit
+        _ names: [UnitName], _ edit: (DesiredUnitRecord) throws(CommandError) -> UnitEdit
     ) throws(CommandError) -> [UnitChange] {
         var changes: [UnitChange] = []
         try commit("change \(Formatting.names(names))") { () throws(CommandError) in

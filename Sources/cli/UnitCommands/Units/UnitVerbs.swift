@@ -94,7 +94,7 @@ extension CommandContext {
     /// The unit file to use, in fleet's order: the cluster's, the local one, the cluster's template,
     /// the local template.
     private func text(
-        _ name: UnitName, _ path: String, _ known: UnitWish?, replace: Bool
+        _ name: UnitName, _ path: String, _ known: DesiredUnitRecord?, replace: Bool
     ) throws(CommandError) -> String {
         if Descriptor.exists(path) {
             let file = try LocalUnitFile(path, as: name)

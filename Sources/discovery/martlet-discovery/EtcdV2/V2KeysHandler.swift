@@ -135,8 +135,8 @@ final class V2KeysHandler {
         }
         // With a stale response available, do not wait long for an unresponsive store.
         guard isStoreUnavailable else {
-            let patience = CallPolicy(timeout: V2KeysHandler.staleTimeout, rounds: 1)
-            return fetchAndCache(ask, look, exchange.target, patience) { exchange.answer($0) }
+            let policy = CallPolicy(timeout: V2KeysHandler.staleTimeout, rounds: 1)
+            return fetchAndCache(ask, look, exchange.target, policy) { exchange.answer($0) }
         }
         exchange.answer(old)
         guard now >= nextTry else { return }
@@ -146,10 +146,10 @@ final class V2KeysHandler {
 
     /// Reads from the store and caches the response; falls back to a stale one on failure.
     private func fetchAndCache(
-        _ ask: TreeRequest, _ look: V2ResponseCache.Key, _ target: String, _ patience: CallPolicy,
+        _ ask: TreeRequest, _ look: V2ResponseCache.Key, _ target: String, _ policy: CallPolicy,
         then: @escaping (KeysAnswer) -> Void
     ) {
-        list(ask, client, patience) { [self] outcome in
+        list(ask, client, policy) { [self] outcome in
             guard case .success(let response) = outcome else {
                 isStoreUnavailable = outcome.failure?.code == nil
                 if outcome.failure?.isDenial == true { cache.removeAll() }
@@ -182,9 +182,9 @@ final class V2KeysHandler {
         guard !response.leaderless || !isStoreUnavailable else { return then(old) }
         var again = ask
         again.serializable = false
-        let patience =
+        let policy =
             response.leaderless ? CallPolicy(timeout: V2KeysHandler.retryInterval) : CallPolicy()
-        list(again, client, patience) { [self] outcome in
+        list(again, client, policy) { [self] outcome in
             isStoreUnavailable = response.leaderless && outcome.failure != nil
             then(isStoreUnavailable ? old : httpResponse(outcome))
         }
@@ -192,10 +192,10 @@ final class V2KeysHandler {
 
     /// Reads in one frame if the response fits, otherwise in parts.
     private func list(
-        _ ask: TreeRequest, _ line: Client, _ patience: CallPolicy = CallPolicy(),
+        _ ask: TreeRequest, _ line: Client, _ policy: CallPolicy = CallPolicy(),
         then: @escaping Client.Then<TreeResponse>
     ) {
-        line.tree(ask, patience) { outcome in
+        line.tree(ask, policy) { outcome in
             guard outcome.failure?.code == .frameTooLarge else { return then(outcome) }
             line.list(ask, then: then)
         }
@@ -214,9 +214,9 @@ final class V2KeysHandler {
         _ ask: TreeRequest, _ hidesNodes: Bool, _ exchange: Exchange, _ line: Client
     ) {
         // Use a shorter timeout if the store is known to be unavailable.
-        let patience =
+        let policy =
             isStoreUnavailable ? CallPolicy(timeout: V2KeysHandler.retryInterval) : CallPolicy()
-        line.tree(ask, patience) { [self] outcome in
+        line.tree(ask, policy) { [self] outcome in
             guard case .success(let response) = outcome else {
                 return exchange.answer(httpResponse(outcome))
             }

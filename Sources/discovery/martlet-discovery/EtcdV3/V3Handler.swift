@@ -150,17 +150,17 @@ final class V3Handler {
     private func coordinate(_ plan: GatewayPlan, _ exchange: V3Exchange) {
         switch plan {
         case .lock(var request):
-            withLease(request.lease, exchange) { lease, patience, over in
+            withLease(request.lease, exchange) { lease, policy, over in
                 request.lease = lease
-                return self.client.lock(request, patience) {
+                return self.client.lock(request, policy) {
                     over()
                     exchange.respond()($0)
                 }
             }
         case .campaign(var request):
-            withLease(request.lease, exchange) { lease, patience, over in
+            withLease(request.lease, exchange) { lease, policy, over in
                 request.lease = lease
-                return self.client.campaign(request, patience) {
+                return self.client.campaign(request, policy) {
                     over()
                     exchange.respond { $0.json(for: request) }($0)
                 }
@@ -203,9 +203,9 @@ final class V3Handler {
             keeper?.close()
             errand?.cancel()
         }
-        let patience = CallPolicy(timeout: nil)
+        let policy = CallPolicy(timeout: nil)
         guard lease == 0 else {
-            errand = wait(lease, patience, {})
+            errand = wait(lease, policy, {})
             return
         }
         let asked = client.loop.now
@@ -214,7 +214,7 @@ final class V3Handler {
             guard !isGone else { return }
             keeper = LeaseKeeper(
                 client, lease: granted.id, ttl: granted.ttl, granted: asked, onLost: { _ in })
-            errand = wait(granted.id, patience) { keeper?.close() }
+            errand = wait(granted.id, policy) { keeper?.close() }
         }
     }
 

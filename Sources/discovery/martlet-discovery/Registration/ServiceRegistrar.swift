@@ -135,10 +135,10 @@ final class ServiceRegistrar {
         body(&services, loop.now, Loop.wallClock)
         for change in services.takeChanges() {
             if let past = feed.instance(change.id), change.instance == nil {
-                for desk in legacyBridges { desk.withdraw(past) }
+                for bridge in legacyBridges { bridge.withdraw(past) }
             }
             if let instance = change.instance {
-                for desk in legacyBridges { desk.export(instance) }
+                for bridge in legacyBridges { bridge.export(instance) }
             }
             let name = String(change.id.prefix { $0 != "/" })
             instancesFile.set(change.id, change.instance)
@@ -290,7 +290,7 @@ final class ServiceRegistrar {
     func close() {
         instancesFile.close()
         api?.close()
-        for desk in legacyBridges { desk.close() }
+        for bridge in legacyBridges { bridge.close() }
         units?.close()
         requests?.cancel()
         timer?.close()

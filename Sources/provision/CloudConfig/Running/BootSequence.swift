@@ -25,7 +25,7 @@ package struct BootSequence: Equatable, Sendable {
         /// → `startUnits`; → `findSource` if it is refused; → `fail`.
         case revertTrial
         /// → `applySource`, or as that does when it fails. Only a new machine waits long for a server.
-        case findSource(isPatient: Bool)
+        case findSource(waitsLong: Bool)
         /// → `startUnits`; otherwise → `applyStored`, or `fail` on a new machine.
         case applySource(isNew: Bool)
         /// These two lead to `startUnits` or `fail`.
@@ -73,7 +73,7 @@ package struct BootSequence: Equatable, Sendable {
     }
 
     private func search(_ machine: Facts) -> Step {
-        .findSource(isPatient: attempt == .first && !machine.isProvisioned)
+        .findSource(waitsLong: attempt == .first && !machine.isProvisioned)
     }
 
     /// A new machine whose source has failed must not found a cluster of its own. After a fallback

@@ -72,7 +72,7 @@ final class ServiceConverter {
         let origin = { (fault: UnitFault) in
             lines.indices.contains(fault.line - 1) ? lines[fault.line - 1] : nil
         }
-        let submission = UnitSubmission(UnitWish(text: text), as: name)
+        let submission = UnitSubmission(DesiredUnitRecord(text: text), as: name)
         if let fault = submission.faults.first {
             throw fail(fault.message, at: origin(fault)?.place ?? node.place)
         }

@@ -135,7 +135,7 @@ struct ClusterState {
     }
 
     private mutating func setUnit(
-        _ text: String, _ desired: UnitWish?, isStored: Bool, at now: Instant,
+        _ text: String, _ desired: DesiredUnitRecord?, isStored: Bool, at now: Instant,
         _ effects: inout Effects
     ) {
         guard let name = UnitName(exactly: text) else {

@@ -96,7 +96,7 @@ extension Dispatcher {
     mutating func rollBack(_ unit: String, _ reply: StoreReply, at time: Time) {
         guard case .pairs(let pairs) = reply else { return finishRollback(unit, reply) }
         guard let rollback = commits.rollbacks[unit], let leadership, let pair = pairs.first,
-            let request = UnitWish.revert(
+            let request = DesiredUnitRecord.revert(
                 pair, to: rollback.text, from: rollback.hash, rollback.status, while: leadership,
                 at: time.wall)
         else { return finishRollback(unit, .done) }

@@ -91,10 +91,10 @@ struct ExecSupervisor {
 
     private mutating func hangUp() {
         let now = time(nil)
-        let isPatient = now - (hangUpTime ?? now) < ExecSupervisor.killDelay
+        let isInGracePeriod = now - (hangUpTime ?? now) < ExecSupervisor.killDelay
         if hangUpTime == nil { hangUpTime = now }
-        signalAll(isPatient ? SIGHUP : SIGKILL)
-        if isPatient { signalAll(SIGTERM) }
+        signalAll(isInGracePeriod ? SIGHUP : SIGKILL)
+        if isInGracePeriod { signalAll(SIGTERM) }
         // A stopped process does not handle signals until it is continued.
         signalAll(SIGCONT)
     }

@@ -17,8 +17,8 @@ struct OneOffSupervisor {
 
     /// Milliseconds between two looks at the socket.
     private static let pause = 100
-    /// The looks for which podman may outlast its container.
-    private static let patience = 50
+    /// The number of pauses for which podman may outlast its container.
+    private static let exitPauses = 50
 
     /// The service that podman's generator has written, with this program before podman if it is due.
     static func wrapping(_ service: String, generatedFrom source: String) -> String {
@@ -93,7 +93,7 @@ struct OneOffSupervisor {
         while stopper > 0, signals.exitCode(of: stopper) == nil {
             _ = signals.next(milliseconds: OneOffSupervisor.pause)
         }
-        for _ in 0..<OneOffSupervisor.patience {
+        for _ in 0..<OneOffSupervisor.exitPauses {
             guard signals.exitCode(of: podman) == nil else { return }
             _ = signals.next(milliseconds: OneOffSupervisor.pause)
         }

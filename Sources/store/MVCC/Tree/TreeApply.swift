@@ -10,17 +10,17 @@ extension MVCC {
             let event = try perform(command)
             remember(event)
             treeMetadata.statistics.count(command.action, succeeded: true)
-            saveTreeBook()
+            saveTreeMetadata()
             return event
         } catch {
             treeMetadata.statistics.count(command.action, succeeded: false)
-            saveTreeBook()
+            saveTreeMetadata()
             throw error
         }
     }
 
-    mutating func saveTreeBook() {
-        let key = TreeLayout.book
+    mutating func saveTreeMetadata() {
+        let key = TreeLayout.metadataKey
         setRecord(.tree, key.span, treeMetadata.encoded)
     }
 

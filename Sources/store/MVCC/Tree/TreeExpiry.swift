@@ -25,7 +25,7 @@ extension MVCC {
             treeMetadata.statistics.count(.expire, succeeded: true)
             count += 1
         }
-        if count > 0 { saveTreeBook() }
+        if count > 0 { saveTreeMetadata() }
         return count
     }
 

@@ -2,7 +2,7 @@ internal import Base
 
 /// Keys in `.tree` and `.treeEvents`; see the front door.
 enum TreeLayout {
-    static let book: [UInt8] = [0]
+    static let metadataKey: [UInt8] = [0]
     static let calendar: [UInt8] = [2]
     static let calendarEnd: [UInt8] = [3]
     private static let floor: UInt8 = 1
@@ -57,7 +57,7 @@ enum TreeLayout {
             return false
         }
         return switch key[0] {
-        case book[0]: key.count == 1 && value.count == Tree.Metadata.size
+        case metadataKey[0]: key.count == 1 && value.count == Tree.Metadata.size
         case floor: isPlace(key, at: 1) && Tree.Entry.isWellFormed(value)
         case calendar[0]: isPlace(key, at: 9) && value.isEmpty
         default: false
@@ -123,7 +123,7 @@ extension Tree.Metadata {
     }
 
     static func read(from tables: any Tables) -> Tree.Metadata {
-        let key = TreeLayout.book
+        let key = TreeLayout.metadataKey
         return tables.get(.tree, key.span) { record in
             guard let record else { return Tree.Metadata() }
             return Tree.Metadata(record)

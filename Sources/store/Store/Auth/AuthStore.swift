@@ -33,7 +33,7 @@ struct AuthStore {
         }
         precondition(
             grants == nil || grants!.credentials <= record.revision,
-            "credentials are as old as the book at most")
+            "credentials are not newer than the auth state")
         cache[user] = .some(grants)
         return grants
     }
@@ -45,7 +45,7 @@ struct AuthStore {
         state.setRecord(.access, AuthStore.key(.status, "").span, record.encoded)
         cache = [:]
         hasChanged = true
-        precondition(record.revision > 0, "the book was changed")
+        precondition(record.revision > 0, "the auth state was changed")
         checkInvariants()
     }
 
@@ -93,7 +93,7 @@ extension MVCC {
     func names(under shelf: AuthStore.RecordPrefix) -> [String] {
         var names: [String] = []
         scanRecords(.access, from: [shelf.rawValue].span, to: [shelf.rawValue + 1].span) { key, _ in
-            precondition(key.count > 1 || shelf == .status, "only the book has no name")
+            precondition(key.count > 1 || shelf == .status, "only the status record has no name")
             precondition(key[0] == shelf.rawValue, "names are of one shelf")
             names.append(String(decoding: key.extracting(1...).array, as: UTF8.self))
             return true
@@ -116,8 +116,8 @@ extension WireMessage {
 extension AuthStore {
     @inline(__always)
     func checkInvariants() {
-        precondition(record.users >= 0 && record.roles >= 0, "who is in the book is counted")
-        precondition(record.revision >= 0, "books are counted from 0")
+        precondition(record.users >= 0 && record.roles >= 0, "users and roles are counted")
+        precondition(record.revision >= 0, "auth revisions start at 0")
         precondition(!record.enabled || record.users > 0, "somebody is left who gives rights")
         precondition(cache.count <= Limits.knownUsers, "what is remembered has its bound")
     }

@@ -97,7 +97,7 @@ extension Store {
                 call.connection, call.stream, call.method, .unauthenticated,
                 "authentication failed: invalid user name or password")
         }
-        precondition(credentials <= auth.revision, "credentials are as old as the book at most")
+        precondition(credentials <= auth.revision, "credentials are not newer than the auth state")
         connections[call.connection]?.login = ClientConnections.Login(
             user: user, credentials: credentials)
         audit(call.connection, call.method, request.span, .none)

@@ -72,7 +72,7 @@ extension Store {
         for id in connections.order {
             for stream in connections[id]?.order ?? [] { review(id, stream) }
         }
-        precondition(!auth.hasChanged, "streams were looked at since the book was changed")
+        precondition(!auth.hasChanged, "streams were checked after the last auth change")
     }
 
     private mutating func review(_ id: ClientConnectionID, _ stream: UInt32) {

@@ -11,7 +11,7 @@ struct OnBehalf: Equatable {
     static let member = ""
 
     var user: String
-    /// Of the book by which it was let in.
+    /// The auth revision at which the request was admitted.
     var revision: Int64
     var method: UInt32
     /// Where the client's request lies in the wrapping.
@@ -19,7 +19,7 @@ struct OnBehalf: Equatable {
 
     static func wrapped(_ method: UInt32, _ body: Bytes, user: String, revision: Int64) -> [UInt8] {
         precondition(method < InternalMethod.first, "only clients' commands have a user")
-        precondition(revision >= 0, "books are counted from 0")
+        precondition(revision >= 0, "auth revisions start at 0")
         var bytes: [UInt8] = []
         bytes.reserveCapacity(headerSize + user.utf8.count + body.count)
         bytes.append(little: revision)
@@ -73,7 +73,7 @@ extension Store {
         try execute(command.method, body, answer: answer)
     }
 
-    /// At apply: whether who was let in by the book of `revision` may do this by now.
+    /// Checks at apply time whether a user who was admitted at auth `revision` may still do this.
     mutating func authorise(
         _ needs: [RequiredPermission], user: String, revision: Int64
     ) throws(RequestError) {

@@ -84,7 +84,7 @@ extension Store {
             mvcc.set(role: name, record)
             auth.update(&mvcc)
         }
-        precondition(mvcc.role(name) == record, "the book holds what was said")
+        precondition(mvcc.role(name) == record, "the record was stored")
         if answer { answerRole(name, record) }
         auth.checkInvariants()
     }

@@ -17,7 +17,8 @@ extension Store {
         let record = UserRecord(verifier: request.verifier, credentials: auth.revision + 1)
         mvcc.set(user: request.name, record)
         auth.update(&mvcc) { $0.users += 1 }
-        precondition(record.credentials == auth.revision, "credentials are as old as the book")
+        precondition(
+            record.credentials == auth.revision, "credentials have the current auth revision")
         precondition(auth.record.users > 0, "the user is counted")
         if answer { answerUser(request.name, record) }
     }
@@ -30,7 +31,8 @@ extension Store {
         record.verifier = request.verifier
         record.credentials = auth.revision + 1
         try change(request.name, record, answer)
-        precondition(record.credentials == auth.revision, "credentials are as old as the book")
+        precondition(
+            record.credentials == auth.revision, "credentials have the current auth revision")
     }
 
     mutating func deleteUser(_ body: Bytes, _ answer: Bool) throws(RequestError) {
@@ -90,8 +92,8 @@ extension Store {
             auth.update(&mvcc)
         }
         precondition(
-            record.credentials <= auth.revision, "credentials are as old as the book at most")
-        precondition(mvcc.user(name) == record, "the book holds what was said")
+            record.credentials <= auth.revision, "credentials are not newer than the auth state")
+        precondition(mvcc.user(name) == record, "the record was stored")
         if answer { answerUser(name, record) }
         auth.checkInvariants()
     }
@@ -107,7 +109,7 @@ extension Store {
             throw RequestError(.userNotFound, "user '\(name)' not found")
         }
         precondition(
-            record.credentials <= auth.revision, "credentials are as old as the book at most")
+            record.credentials <= auth.revision, "credentials are not newer than the auth state")
         precondition(record.roles.count <= Limits.rolesOfUser, "roles have their bound")
         return record
     }
@@ -142,7 +144,7 @@ extension Store {
         }
         if !auth.isEnabled { auth.update(&mvcc) { $0.enabled = true } }
         precondition(
-            user.credentials <= auth.revision, "credentials are as old as the book at most")
+            user.credentials <= auth.revision, "credentials are not newer than the auth state")
         precondition(auth.isEnabled, "the switch is on")
         if answer { answerStatus(caller: carrying?.user ?? "") }
         auth.checkInvariants()

@@ -525,7 +525,7 @@ extension Store {
             case .sent(raft.term, let sent)? = proposals.batches.first?.state
         else { return .never }
         precondition(sent <= now, "it was sent before")
-        return sent + Limits.forwardPatience
+        return sent + Limits.forwardTimeout
     }
 
     private mutating func resendForwards() {
@@ -533,7 +533,7 @@ extension Store {
         precondition(raft.role != .leader, "a leader proposes what it has")
         for position in 0..<proposals.batches.count {
             guard case .sent(raft.term, let sent) = proposals.batches[position].state,
-                now.since(sent) >= Limits.forwardPatience
+                now.since(sent) >= Limits.forwardTimeout
             else { continue }
             precondition(sent <= now, "it was sent before")
             CoverageMark.forwardedAgain.mark()

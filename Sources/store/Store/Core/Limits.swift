@@ -67,7 +67,7 @@ package enum Limits {
     package static let answeredPerTurn = 256 << 10
     /// Keys that one range stream may look at in one turn, to count, sort or sift them.
     package static let lookedPerTurn = 20_000
-    /// The least time between the progress marks of a watch; shorter wishes: INVALID_ARGUMENT.
+    /// The least time between the progress marks of a watch; a shorter one gets INVALID_ARGUMENT.
     package static let progressInterval = Instant.Span.milliseconds(100)
     /// Answers to watches that keep up, on all connections, after which the turn ends, so that the other
     /// members are not kept waiting.
@@ -89,7 +89,7 @@ package enum Limits {
     package static let renewedLeases = 16_384
     package static let renewalCommands = 2
     /// The longest that a keep-alive waits for others to share a command with.
-    package static let renewalPatience = Instant.Span.seconds(1)
+    package static let renewalDelay = Instant.Span.seconds(1)
     /// Keep-alives taken and not yet answered. Above: OVERLOADED.
     package static let waitingKeepAlives = 200_000
     /// Leases in one LEASE_KEEP_ALIVE_MANY. Above: INVALID_ARGUMENT.
@@ -141,19 +141,19 @@ package enum Limits {
     /// The longest that it waits before each.
     static let earlyCampaign = Instant.Span.milliseconds(120)
     /// How long a forwarded batch may go unanswered before it is sent again.
-    package static let forwardPatience = Instant.Span.milliseconds(500)
+    package static let forwardTimeout = Instant.Span.milliseconds(500)
     /// Bytes of batches on their way to another leader, or one batch; the others wait for their turn.
     package static let forwardWindow = 4 << 20
     /// How long a read round may go unanswered before a fresh one is asked for.
-    package static let readPatience = Instant.Span.milliseconds(500)
+    package static let readRoundTimeout = Instant.Span.milliseconds(500)
     /// How long a backup's reader may take nothing. Then: DEADLINE_EXCEEDED. Also how long a backup waits
     /// for a disk that is full. Then: NO_SPACE.
-    package static let backupPatience = Instant.Span.seconds(60)
+    package static let backupTimeout = Instant.Span.seconds(60)
     /// How often a backup's reader hears that it waits for the member.
     package static let backupReminder = Instant.Span.seconds(5)
     /// How long a snapshot transfer may stand still: a lost connection that comes back before goes on
     /// with what is unconfirmed.
-    package static let transferPatience = Instant.Span.seconds(30)
+    package static let transferTimeout = Instant.Span.seconds(30)
     /// The longest wait before unconfirmed chunks are sent again.
     package static let longestResend = Instant.Span.seconds(8)
     /// After a transfer that came to nothing, before the next to the same member.
@@ -165,7 +165,7 @@ package enum Limits {
     /// Members that were removed and are remembered, to be told so; of more the oldest is forgotten.
     package static let removedMembers = 1_024
     /// How long a learner must have caught up before the leader gives it a vote.
-    package static let promotionPatience = Instant.Span.seconds(1)
+    package static let promotionDelay = Instant.Span.seconds(1)
     /// Between two changes of members that a leader makes by itself.
     package static let tendingInterval = Instant.Span.milliseconds(200)
     /// Between two announcements of an address that the membership does not have yet.
@@ -175,7 +175,7 @@ package enum Limits {
     /// The disk space that is kept free for each key, for the event and the tombstone of its deletion.
     package static let deletionBytes: UInt64 = 192
     /// How long an alarm that was asked for may take before it is asked for again.
-    package static let alarmPatience = Instant.Span.seconds(5)
+    package static let alarmTimeout = Instant.Span.seconds(5)
     /// Between two looks at what should be compacted.
     package static let compactionInterval = Instant.Span.seconds(1)
     /// How many samples an age of compaction has.
@@ -237,7 +237,7 @@ package enum Limits {
     /// Marks for which a member remembers its digest; for older ones it says that it cannot tell.
     package static let digestNotes = 16
     /// How long the leader waits for a report before it asks again.
-    package static let digestPatience = Instant.Span.seconds(1)
+    package static let digestTimeout = Instant.Span.seconds(1)
     /// How long the leader waits for reports before it judges without those that did not come.
     package static let digestRound = Instant.Span.seconds(10)
     /// How long a member may go without being compared before the alarm DIGEST_UNCHECKED is raised.
@@ -251,7 +251,7 @@ package enum Limits {
     /// Alarms that stand at one time; further ones wait until one goes.
     package static let alarms = 1_000
     /// How long a member whose state is doubted waits before it asks again for a fresh one.
-    package static let repairPatience = Instant.Span.seconds(1)
+    package static let repairInterval = Instant.Span.seconds(1)
     /// Bytes that a scrub reads at once, give or take one record or group.
     package static let scrubPart = 1 << 20
     /// Bytes a second of a scrub that goes through all in a day; a small disk is done sooner.

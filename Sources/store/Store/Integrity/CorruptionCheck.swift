@@ -108,7 +108,7 @@ extension Store {
     @inline(__always)
     var digestDeadline: Instant {
         guard raft.role == .leader, versions.cluster >= .second else { return .never }
-        if let round = digests.round { return round.asked + Limits.digestPatience }
+        if let round = digests.round { return round.asked + Limits.digestTimeout }
         if digests.isProposed { return .never }
         return appliedIndex.rawValue > digests.mark ? digests.due : .never
     }
@@ -194,7 +194,7 @@ extension Store {
         digests.checkInvariants()
         checkLeaderInvariants()
         guard raft.role == .leader, let round = digests.round,
-            now.since(round.asked) >= Limits.digestPatience
+            now.since(round.asked) >= Limits.digestTimeout
         else { return }
         guard now.since(round.started) < Limits.digestRound else { return judge(round) }
         CoverageMark.digestAskedAgain.mark()

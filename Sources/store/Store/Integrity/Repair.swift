@@ -55,7 +55,7 @@ extension Store {
     @inline(__always)
     var repairDeadline: Instant {
         guard !repair.isSound, raft.leader != nil else { return .never }
-        return repair.asked + Limits.repairPatience
+        return repair.asked + Limits.repairInterval
     }
 
     /// Asks the leader for a fresh state, again and again.

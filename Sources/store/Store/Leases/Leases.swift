@@ -99,15 +99,15 @@ struct KeepAlives {
         precondition(limit > 0 && !collecting.isEmpty, "somebody leaves")
         var next = RenewalBatch()
         swap(&next.waiters, &collecting)
-        var seating = RenewalBuilder(requesters, expecting: min(limit, next.waiters.count))
-        var seated = 0
-        while seated < next.waiters.count, seating.size < limit {
-            next.waiters[seated].position = seating.position(for: next.waiters[seated])
-            seated += 1
+        var builder = RenewalBuilder(requesters, expecting: min(limit, next.waiters.count))
+        var placed = 0
+        while placed < next.waiters.count, builder.size < limit {
+            next.waiters[placed].position = builder.position(for: next.waiters[placed])
+            placed += 1
         }
-        next.groups = seating.groups
+        next.groups = builder.groups
         collecting.reserveCapacity(next.waiters.count)
-        keep(next.waiters[seated...])
+        keep(next.waiters[placed...])
         next.waiters.removeLast(collecting.count)
         precondition(
             !next.waiters.isEmpty && !next.groups.isEmpty, "somebody leaves with their leases")
@@ -190,7 +190,7 @@ private struct RenewalBuilder {
 
     init(_ speakers: [KeepAlives.Requester], expecting count: Int) {
         precondition(!speakers.isEmpty, "somebody speaks for all who wait")
-        precondition(count > 0, "somebody is to be seated")
+        precondition(count > 0, "the batch has a waiter")
         self.requesters = speakers
         expected = count
     }
@@ -201,11 +201,11 @@ private struct RenewalBuilder {
         }
         let group = last.group
         precondition(
-            positions[group].count == groups[group].leases.count, "each lease has one seat")
+            positions[group].count == groups[group].leases.count, "each lease has one position")
         let free = Int32(groups[group].leases.count)
         if let taken = positions[group][QuickKey(asker.lease)] {
-            CoverageMark.leaseWishedTwice.mark()
-            precondition(taken < free, "a seat is in its group")
+            CoverageMark.leaseRenewalShared.mark()
+            precondition(taken < free, "a position is in its group")
             return KeepAlives.Position(group: Int32(group), index: taken)
         }
         positions[group][QuickKey(asker.lease)] = free
@@ -215,7 +215,7 @@ private struct RenewalBuilder {
     }
 
     private mutating func group(of speaker: KeepAlives.Requester) -> Int {
-        precondition(positions.count == groups.count, "each group has its seats")
+        precondition(positions.count == groups.count, "each group has its positions")
         if let known = groupNumbers[speaker] { return known }
         groupNumbers[speaker] = groups.count
         positions.append(Dictionary(minimumCapacity: groups.isEmpty ? expected : 0))
@@ -285,12 +285,12 @@ extension Store {
         }
         let latest = now + settings.proposalTimeout
         let deadline = max(now, min(call.deadline ?? latest, latest))
-        let patience = min(.milliseconds(UInt64(request.patienceMs)), Limits.renewalPatience)
-        if patience.nanoseconds > 0 { CoverageMark.keepAliveAwaitsOthers.mark() }
+        let delay = min(.milliseconds(UInt64(request.patienceMs)), Limits.renewalDelay)
+        if delay.nanoseconds > 0 { CoverageMark.keepAliveAwaitsOthers.mark() }
         keepAlives.append(
             .init(
                 session: call.connection, stream: call.stream, deadline: deadline,
-                leaves: min(now + patience, deadline), lease: request.id),
+                leaves: min(now + delay, deadline), lease: request.id),
             of: requester(call.connection))
         precondition(
             keepAlives.count <= Limits.waitingKeepAlives, "keep-alives keep to their limit")

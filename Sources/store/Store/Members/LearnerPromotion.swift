@@ -33,7 +33,7 @@ struct Promotion {
         guard let entry = caughtUp.first(where: { $0.id == id }) else { return false }
         precondition(entry.since <= now, "time does not go back")
         precondition(id != .none, "a member has a name")
-        return now.since(entry.since) >= Limits.promotionPatience
+        return now.since(entry.since) >= Limits.promotionDelay
     }
 
     mutating func forget() { caughtUp.removeAll() }

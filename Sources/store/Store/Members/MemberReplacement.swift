@@ -7,7 +7,7 @@ internal import Wire
 /// One member in place of another. The plan is part of the replicated state, so that whoever leads goes
 /// on with it; each step is read off the membership, so that none is done twice.
 ///
-/// The new one joins as learner. When it has caught up it takes the old one's seat in one joint change:
+/// The new one joins as learner. When it has caught up it takes the old one's vote in one joint change:
 /// that needs a majority of those that live with the old one and of those that live with the new one,
 /// never more than before or after.
 extension Store {
@@ -176,7 +176,7 @@ extension Store {
             voters.count == raft.membership.voters.count, "there are as many votes as before")
         precondition(!voters.contains(old), "who makes way has no vote")
         let learners = members.map(\.id).filter { !voters.contains($0) && $0 != old }
-        precondition(!learners.contains(new), "who takes a seat leaves the benches")
+        precondition(!learners.contains(new), "the new voter is no longer a learner")
         raftStep(.change(.set(voters: voters, learners: learners)))
     }
 

@@ -18,7 +18,7 @@ struct Administration {
     var refusal: ChangeRefusal?
 
     var deadline: Instant { pending?.until ?? .never }
-    static let patience = Instant.Span.seconds(10)
+    static let timeout = Instant.Span.seconds(10)
 }
 
 extension Store {
@@ -206,7 +206,7 @@ extension Store {
         guard administration.pending == nil else {
             throw RequestError(.membershipBusy, "another membership change is in progress")
         }
-        administration.pending = (call, .moveAway, now + Administration.patience)
+        administration.pending = (call, .moveAway, now + Administration.timeout)
         CoverageMark.leaderRemovesItself.mark()
         raftStep(.transfer(to: nil))
         checkLeaderInvariants()
@@ -254,7 +254,7 @@ extension Store {
         precondition(raft.lastIndex >= index, "a change that was taken is in the log")
         precondition(administration.refusal == nil, "a change that was refused is not waited for")
         administration.pending = (
-            call, .change(index, added: added), now + Administration.patience
+            call, .change(index, added: added), now + Administration.timeout
         )
         checkLogInvariants()
         checkLeaderInvariants()
@@ -321,7 +321,7 @@ extension Store {
             }
         }
         administration.pending = (
-            call, .move(to: target, term: raft.term), now + Administration.patience
+            call, .move(to: target, term: raft.term), now + Administration.timeout
         )
         if target == identity.member { return administrationSaw(leader: target) }
         raftStep(.transfer(to: target))

@@ -53,7 +53,7 @@ package enum CoverageMark: String, CoveragePoint {
     case snapshotNoNews = "a snapshot completes after the log has already caught up"
     case installedDuringCheckpoint = "a snapshot is installed during a checkpoint"
     case snapshotUnfit = "a received snapshot cannot be used"
-    case leaseWishedTwice = "one renewal serves several keep-alives for the same lease"
+    case leaseRenewalShared = "one renewal serves several keep-alives for the same lease"
     case keepAliveAwaitsOthers = "a keep-alive waits to be batched with others"
     case keepAliveLate = "a keep-alive times out"
     case leasesEndedByAnother = "a leader applies a lease expiry proposed by another leader"

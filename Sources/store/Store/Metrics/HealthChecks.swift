@@ -33,7 +33,7 @@ extension Store {
         HealthCheck("leader", raft.leader == nil ? "no leader" : nil)
     }
 
-    package var seatCheck: HealthCheck {
+    package var nonLearnerCheck: HealthCheck {
         let isLearner = members.first { $0.id == identity.member }?.isLearner ?? true
         return HealthCheck("non_learner", isLearner ? "this member is a learner" : nil)
     }

@@ -52,7 +52,7 @@ struct Reads {
     var deadline: Instant {
         let round = rounds.first { $0.index == nil }?.started ?? .never
         let waiting = collecting.lazy.compactMap(\.call.deadline).min() ?? .never
-        return min(round + Limits.readPatience, waiting)
+        return min(round + Limits.readRoundTimeout, waiting)
     }
 }
 
@@ -188,7 +188,7 @@ extension Store {
         reads.checkInvariants()
         precondition(!performing, "reads end between steps")
         for round in reads.rounds
-        where round.index == nil && now.since(round.started) >= Limits.readPatience {
+        where round.index == nil && now.since(round.started) >= Limits.readRoundTimeout {
             metrics.slowReads += 1
             CoverageMark.roundLost.mark()
             readRefused(round.id)

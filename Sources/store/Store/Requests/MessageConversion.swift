@@ -111,19 +111,20 @@ extension MemberMessage {
             }
     }
 
-    /// The context keeps name and addresses, and nothing that changes with the seat.
+    /// The context keeps name and addresses, and nothing that changes with the suffrage.
     var raft: Membership.Member {
         let context = MemberMessage(
             name: name, peerAddress: peerAddress, clientAddresses: clientAddresses,
             standing: standing)
-        let seat: Membership.Suffrage =
+        let suffrage: Membership.Suffrage =
             switch self.seat {
             case .voter: .voter
             case .learner: .learner
             default: .none
             }
         return Membership.Member(
-            id: MemberID(rawValue: id), suffrage: seat, outgoing: outgoing, context: context.encoded
+            id: MemberID(rawValue: id), suffrage: suffrage, outgoing: outgoing,
+            context: context.encoded
         )
     }
 

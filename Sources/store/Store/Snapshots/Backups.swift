@@ -389,7 +389,7 @@ extension Store {
         }
         for backup in backups.open where backup.phase.isUpToUs { remind(backup.id) }
         let stalled = backups.open.filter {
-            now.since(max($0.lastProgress, $0.rateLimiter.due)) >= Limits.backupPatience
+            now.since(max($0.lastProgress, $0.rateLimiter.due)) >= Limits.backupTimeout
         }
         for backup in stalled {
             dropBackup(
@@ -405,7 +405,7 @@ extension Store {
         guard let position = backups.position(id) else { return }
         let backup = backups.open[position]
         if case .waiting = backup.phase, hasDiskAlarm(identity.member),
-            now.since(backup.call.arrived) >= Limits.backupPatience
+            now.since(backup.call.arrived) >= Limits.backupTimeout
         {
             return endBackup(
                 position,

@@ -80,7 +80,7 @@ extension Store {
             guard match.rawValue <= straggler.index else {
                 return .init(member: straggler.member, index: match.rawValue, since: now)
             }
-            return now.since(straggler.since) < Limits.transferPatience ? straggler : nil
+            return now.since(straggler.since) < Limits.transferTimeout ? straggler : nil
         }
         guard let mark = catchUp.held.take() else { return }
         // The state may be another's by now, or doubted.

@@ -21,7 +21,7 @@ struct Transfers {
         var lastSent: Instant
         /// How long to wait for a word before what is unconfirmed is sent again; grows while none
         /// comes, so that a slow line is not filled with doubles.
-        var resend = Limits.forwardPatience
+        var resend = Limits.forwardTimeout
         /// Whether the receiver may say that it has part of this snapshot.
         var isResumable = true
         /// What the receiver has, while our own chunks are read up to there and not sent.
@@ -110,7 +110,7 @@ struct Transfers {
         paused.filter { pause in
             let isRetried = outgoing.contains { $0.to == pause.member }
             return pause.next > .seconds(0)
-                && (isRetried || now < pause.until + Limits.transferPatience)
+                && (isRetried || now < pause.until + Limits.transferTimeout)
         }.map(\.member)
     }
 
@@ -118,7 +118,7 @@ struct Transfers {
     /// soon sent again by the next one.
     mutating func lostTouch(with member: MemberID, at now: Instant) {
         guard let position = outgoing.firstIndex(where: { $0.to == member }) else { return }
-        outgoing[position].resend = Limits.forwardPatience
+        outgoing[position].resend = Limits.forwardTimeout
         outgoing[position].lastSent = now
     }
 
@@ -251,7 +251,7 @@ extension Store {
             return end(position, .delivered(LogIndex(rawValue: index)))
         }
         transfers.outgoing[position].lastProgress = now
-        transfers.outgoing[position].resend = Limits.forwardPatience
+        transfers.outgoing[position].resend = Limits.forwardTimeout
         if response.resume {
             goOn(position, .init(chunks: response.nextSequence, hash: response.recordsHash))
         }
@@ -382,7 +382,7 @@ extension Store {
         var position = 0
         while position < transfers.outgoing.count {
             let transfer = transfers.outgoing[position]
-            if now.since(transfer.lastProgress) >= Limits.transferPatience, transfer.head != nil {
+            if now.since(transfer.lastProgress) >= Limits.transferTimeout, transfer.head != nil {
                 CoverageMark.snapshotUnanswered.mark()
                 end(position, .failed)
                 continue
@@ -407,8 +407,10 @@ extension Store {
             send(.snapshotChunk(chunk), to: transfer.to, term: raft.term, lane: .bulk)
         }
         precondition(
-            transfers.outgoing[position].resend <= Limits.longestResend, "patience has its bound")
-        precondition(transfers.outgoing[position].resend >= transfer.resend, "patience grows")
+            transfers.outgoing[position].resend <= Limits.longestResend,
+            "the resend interval is bounded")
+        precondition(
+            transfers.outgoing[position].resend >= transfer.resend, "the resend interval grows")
     }
 }
 

@@ -152,7 +152,7 @@ extension Store {
     mutating func mayAsk(_ kind: AlarmKind, _ isOn: Bool) -> Bool {
         precondition(kind.isAboutSpace, "this is about space")
         if let asked = space.asked, asked.kind == kind, asked.isOn == isOn,
-            now.since(asked.at) < Limits.alarmPatience
+            now.since(asked.at) < Limits.alarmTimeout
         {
             return false
         }

@@ -148,64 +148,64 @@ extension Watches {
     private mutating func enqueue(_ place: Int) {
         guard !table[place].isQueued else { return }
         table[place].isQueued = true
-        let desk = table[place].connectionSlot
-        deliveryQueues[desk].enqueue(table[place].id)
-        schedule(desk)
-        precondition(deliveryQueues[desk].isScheduled, "where somebody waits is served")
+        let slot = table[place].connectionSlot
+        deliveryQueues[slot].enqueue(table[place].id)
+        schedule(slot)
+        precondition(deliveryQueues[slot].isScheduled, "where somebody waits is served")
         precondition(pendingCount > 0, "who waits is counted")
     }
 
     /// Schedules a connection's queue for the next round.
-    mutating func schedule(_ desk: Int) {
-        guard !deliveryQueues[desk].isScheduled else { return }
-        deliveryQueues[desk].isScheduled = true
-        scheduledQueues.append(desk)
-        precondition(scheduledQueues.count <= deliveryQueues.count, "every desk is listed once")
+    mutating func schedule(_ slot: Int) {
+        guard !deliveryQueues[slot].isScheduled else { return }
+        deliveryQueues[slot].isScheduled = true
+        scheduledQueues.append(slot)
+        precondition(scheduledQueues.count <= deliveryQueues.count, "every queue is scheduled once")
         checkInvariants()
     }
 
     /// Its connection takes more again.
-    mutating func resume(_ desk: Int) {
-        if desk < deliveryQueues.count, !deliveryQueues[desk].queue.isEmpty { schedule(desk) }
+    mutating func resume(_ slot: Int) {
+        if slot < deliveryQueues.count, !deliveryQueues[slot].queue.isEmpty { schedule(slot) }
     }
 
-    mutating func beginServing(_ desk: Int) {
-        precondition(deliveryQueues[desk].isScheduled, "who is served was listed")
-        deliveryQueues[desk].isScheduled = false
+    mutating func beginServing(_ slot: Int) {
+        precondition(deliveryQueues[slot].isScheduled, "who is served was listed")
+        deliveryQueues[slot].isScheduled = false
         checkInvariants()
     }
 
     /// The next of a connection's watches that is to be told of something; nil when there is none.
-    mutating func next(at desk: Int) -> WatcherID? {
-        precondition(!deliveryQueues[desk].isScheduled, "who is served is not listed for it")
-        while deliveryQueues[desk].served < deliveryQueues[desk].queue.count {
-            let id = deliveryQueues[desk].queue[deliveryQueues[desk].served]
-            deliveryQueues[desk].served += 1
+    mutating func next(at slot: Int) -> WatcherID? {
+        precondition(!deliveryQueues[slot].isScheduled, "who is served is not listed for it")
+        while deliveryQueues[slot].served < deliveryQueues[slot].queue.count {
+            let id = deliveryQueues[slot].queue[deliveryQueues[slot].served]
+            deliveryQueues[slot].served += 1
             guard contains(id) else { continue }
             table[id.place].isQueued = false
             if table[id.place].pending != WatchEventBuffer.noEvents { return id }
         }
-        deliveryQueues[desk].queue.removeAll(
-            keepingCapacity: deliveryQueues[desk].queue.count < 4_096)
-        deliveryQueues[desk].served = 0
+        deliveryQueues[slot].queue.removeAll(
+            keepingCapacity: deliveryQueues[slot].queue.count < 4_096)
+        deliveryQueues[slot].served = 0
         checkInvariants()
         return nil
     }
 
     /// Whom `next` gave is to be the next again.
-    mutating func putBack(_ id: WatcherID, at desk: Int) {
-        precondition(deliveryQueues[desk].served > 0, "somebody was served")
+    mutating func putBack(_ id: WatcherID, at slot: Int) {
+        precondition(deliveryQueues[slot].served > 0, "somebody was served")
         precondition(hasPendingEvents(id), "who is put back has something to hear")
         table[id.place].isQueued = true
-        deliveryQueues[desk].served -= 1
+        deliveryQueues[slot].served -= 1
         precondition(
-            deliveryQueues[desk].queue[deliveryQueues[desk].served] == id, "it has the place it had"
+            deliveryQueues[slot].queue[deliveryQueues[slot].served] == id, "it has the place it had"
         )
     }
 
     /// Where a live watch is to be told what. A copy of the whole watch would cost more than telling it.
     func address(of id: WatcherID) -> (
-        session: ClientConnectionID, desk: Int, stream: UInt32, method: UInt32,
+        session: ClientConnectionID, connectionSlot: Int, stream: UInt32, method: UInt32,
         pending: WatchEventBuffer.Position
     ) {
         let place = id.place
@@ -329,11 +329,11 @@ extension Store {
         }
         watches.remember(id)
         guard connections.add(call.stream, to: call.connection, .watch(id)),
-            let desk = connections.slot(of: call.connection)
+            let slot = connections.slot(of: call.connection)
         else { return watches.registry.remove(id) }
         watches.add(
             Watch(
-                id: id, connection: call.connection, connectionSlot: desk, stream: call.stream,
+                id: id, connection: call.connection, connectionSlot: slot, stream: call.stream,
                 method: call.method,
                 range: range,
                 style: .init(previous: request.previous, keysOnly: request.keysOnly),
@@ -489,18 +489,18 @@ extension Store {
     }
 
     private mutating func tellEvents() {
-        var desks: [Int] = []
-        swap(&desks, &watches.scheduledQueues)
-        precondition(!desks.isEmpty, "somebody is told")
+        var slots: [Int] = []
+        swap(&slots, &watches.scheduledQueues)
+        precondition(!slots.isEmpty, "somebody is told")
         let (header, start) = (header, effects.frames.count)
         var served = 0
-        while served < desks.count, effects.frames.count - start < Limits.toldPerTurn {
-            tellEvents(at: desks[served], header)
+        while served < slots.count, effects.frames.count - start < Limits.toldPerTurn {
+            tellEvents(at: slots[served], header)
             served += 1
         }
-        watches.scheduledQueues.insert(contentsOf: desks[served...], at: 0)
+        watches.scheduledQueues.insert(contentsOf: slots[served...], at: 0)
         precondition(
-            watches.scheduledQueues.count <= desks.count, "nobody is served twice in a turn")
+            watches.scheduledQueues.count <= slots.count, "nobody is served twice in a turn")
     }
 
     /// When too much is pinned up, those who wait read it in history.
@@ -518,20 +518,20 @@ extension Store {
     }
 
     /// As much as one connection is told in a turn.
-    private mutating func tellEvents(at desk: Int, _ header: ResponseHeader) {
+    private mutating func tellEvents(at slot: Int, _ header: ResponseHeader) {
         precondition(!performing, "answers are given between steps")
-        watches.beginServing(desk)
-        if connections[desk]?.isBackpressured == true {
+        watches.beginServing(slot)
+        if connections[slot]?.isBackpressured == true {
             return CoverageMark.connectionHeldUp.mark()
         }
-        var left = connections[desk]?.bytesPerTurn ?? 0
-        while let id = watches.next(at: desk) {
-            guard let size = sendPending(id, header) else { return watches.putBack(id, at: desk) }
+        var left = connections[slot]?.bytesPerTurn ?? 0
+        while let id = watches.next(at: slot) {
+            guard let size = sendPending(id, header) else { return watches.putBack(id, at: slot) }
             precondition(size >= 0, "sending costs")
             left -= size
             guard left <= 0 else { continue }
             CoverageMark.watchAwaitsTurn.mark()
-            return watches.schedule(desk)
+            return watches.schedule(slot)
         }
     }
 
@@ -543,9 +543,9 @@ extension Store {
         let body = watches.eventBuffer.body(of: watch.pending, header, in: &effects.bytes)
         precondition(!body.isEmpty, "an answer has a header")
         guard body.count <= Wire::Limits.maximumFrame,
-            connections.trySpend(body.count, watch.stream, at: watch.desk)
+            connections.trySpend(body.count, watch.stream, at: watch.connectionSlot)
         else {
-            if connections[watch.desk]?.mayWait(for: body.count) == true { return nil }
+            if connections[watch.connectionSlot]?.mayWait(for: body.count) == true { return nil }
             CoverageMark.watchFallsBehind.mark()
             fallBehind(id)
             return 0
@@ -792,7 +792,7 @@ extension Watches {
         precondition(liveCount >= 0 && liveCount <= count, "who keeps up is there")
         precondition(
             pendingCount >= 0 && pendingCount <= liveCount, "who waits for notices keeps up")
-        precondition(previousCount >= 0 && previousCount <= count, "wishes are those of watches")
-        precondition(progressCount >= 0 && progressCount <= count, "wishes are those of watches")
+        precondition(previousCount >= 0 && previousCount <= count, "only watches are counted")
+        precondition(progressCount >= 0 && progressCount <= count, "only watches are counted")
     }
 }

@@ -51,7 +51,7 @@ final class TransferTrial {
         world.note("user: start the unit with Standby=\(standby)")
         world.database.open(on: source)
         put(record.key, record)
-        put(SystemKeys.units + Self.unit.utf8, UnitWish(text: text, target: .launched))
+        put(SystemKeys.units + Self.unit.utf8, DesiredUnitRecord(text: text, target: .launched))
         keepWriting()
         world.after(.seconds(isAdopted ? 25 : 8)) { [unowned self] in operate() }
     }

@@ -21,7 +21,7 @@ final class VolumeOperator {
 
     func tick() {
         if lastChange == nil || !database.writers.isEmpty { lastChange = world.now }
-        guard world.now.since(lastChange!) >= Limits.operatorPatience else { return }
+        guard world.now.since(lastChange!) >= Limits.operatorDelay else { return }
         lastChange = world.now
         let view = world.store.view
         // A doubt becomes a problem after a delay, and most transfers have no tracker for that.

@@ -315,7 +315,7 @@ extension History {
         let isThere =
             model.pair(place.key, at: model.revision)?.createRevision == place.token
         switch code {
-        case .notHeld where isThere && !operation.request.core.isImpatient:
+        case .notHeld where isThere && !operation.request.core.refusesToWait:
             throw Violation(
                 "\(name(operation.id)) wrongly reported its place in the lock queue as lost")
         case .leaseNotFound where isThere:
@@ -327,7 +327,7 @@ extension History {
 
 extension Request {
     /// It does not stand in line.
-    fileprivate var isImpatient: Bool {
+    fileprivate var refusesToWait: Bool {
         switch self {
         case .lock(let request): request.noWait
         case .campaign(let request): request.noWait

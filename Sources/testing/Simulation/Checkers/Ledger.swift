@@ -12,7 +12,7 @@ struct Ledger {
     private(set) var access = AccessModel()
     private(set) var quotas = QuotaModel()
     /// Every state of rights that there was, and from which entry on.
-    private var books: [(since: Int, book: AccessModel)] = [(0, AccessModel())]
+    private var accessHistory: [(since: Int, model: AccessModel)] = [(0, AccessModel())]
     /// Which entry made revision 2, 3, …, and which index 4, 5, … of the tree.
     private var revisions: [Int] = []
     private var indexes: [Int] = []
@@ -67,8 +67,8 @@ struct Ledger {
     private mutating func note() {
         while revisions.count < Int(model.revision) - 1 { revisions.append(count) }
         while indexes.count < Int(tree.index - TreeModel.first) { indexes.append(count) }
-        if access.revision != books[books.count - 1].book.revision {
-            books.append((count, access))
+        if access.revision != accessHistory[accessHistory.count - 1].model.revision {
+            accessHistory.append((count, access))
         }
     }
 
@@ -263,8 +263,10 @@ struct Ledger {
     /// Whether some member that had applied so many entries, or more, would have refused it, or
     /// would have let it pass.
     func mayHave(refused: Bool, _ user: String?, _ claims: [Claim], since entry: Int) -> Bool {
-        let first = books.lastIndex { $0.since <= entry } ?? 0
-        return books[first...].contains { ($0.book.refusal(of: user, claims) != nil) == refused }
+        let first = accessHistory.lastIndex { $0.since <= entry } ?? 0
+        return accessHistory[first...].contains {
+            ($0.model.refusal(of: user, claims) != nil) == refused
+        }
     }
 
     /// How many entries a member had applied that was at this revision, or at this index of the tree.

@@ -1,7 +1,7 @@
 internal import Base
 internal import UnitFiles
 
-/// Bookkeeping: which unit is on which machine, and the capacity that it uses.
+/// Records which unit is on which machine, and the capacity that it uses.
 extension Placement {
     /// `family` saves looking for it.
     mutating func place(of name: UnitName, in family: Int? = nil) -> Int {
