@@ -318,7 +318,7 @@ let package = Package(
             "discovery/Ingress",
             ["HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration", "Wire", "Base"]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
-        library("discovery/Relay", ["CLinux", "CNFT", "EventLoop", "Base"]),
+        library("discovery/Proxy", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
             "discovery/TemplateFiles",
             [
@@ -344,7 +344,7 @@ let package = Package(
                 "GatewayAPI",
                 "Catalog", "HTTP", "Client", "EventLoop", "Daemon", "ClusterModel", "Wire", "Base",
                 "Balance", "Fetch",
-                "Relay", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
+                "Proxy", "TemplateFiles", "Roff", "DaemonMain", "TLS", "Prometheus", argumentParser,
             ]),
         // scheduler
         library(
@@ -654,7 +654,7 @@ let package = Package(
         tests("ServiceRegistrationTests", ["ServiceRegistration", "Wire", "Base"]),
         tests("FetchTests", ["Fetch", "HTTP", "EventLoop", "Base"]),
         tests("BalanceTests", ["Balance", "Wire", "Base"]),
-        tests("RelayTests", ["Relay", "EventLoop", "Base"]),
+        tests("ProxyTests", ["Proxy", "EventLoop", "Base"]),
         tests("TemplatesTests", ["Templates", "Catalog", "Wire", "Base"]),
         tests("TOMLTests", ["TOML", "Base"]),
         tests("UnitFilesTests", ["UnitFiles", "Base"]),

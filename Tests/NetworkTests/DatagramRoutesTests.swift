@@ -19,7 +19,7 @@ import Wire
             let parts = text.split(separator: ":")
             return DatagramRoutes.End(IPv4Address(parts[0])!, UInt16(parts[1])!)
         }
-        return host.serviceRules(try #require(host.tunnel)).datagrams.isStale(
+        return host.serviceForwarding(try #require(host.tunnel)).datagrams.isStale(
             sentTo: ends[0], deliveredTo: ends[1])
     }
 

@@ -119,10 +119,11 @@ import Wire
     @Test mutating func aChangeTouchesOnlyItsOwnChain() throws {
         for name in ["a", "b"] { cluster.run(name, "\(name).service", on: "m1") }
         let tunnel = try #require(cluster.host("m1").tunnel)
-        let old = cluster.host("m1").serviceRules(tunnel).table
+        let old = cluster.host("m1").serviceForwarding(tunnel).table
         cluster.run("b", "b.service", on: "m2")
-        let lines = cluster.host("m1").serviceRules(tunnel).table.commands(replacing: old).split(
-            separator: "\n")
+        let lines = cluster.host("m1").serviceForwarding(tunnel).table.commands(replacing: old)
+            .split(
+                separator: "\n")
         #expect(lines.count == 3 && lines.allSatisfy { $0.contains("to-\(cluster.address("b"))") })
     }
 
@@ -130,7 +131,7 @@ import Wire
         for machine in ["m2", "m3"] { cluster.run("web", "web.service", on: machine) }
         var host = cluster.host("m1")
         let peers = try #require(host.tunnel).peers
-        var probes: [TunnelMonitor.Probe] = []
+        var probes: [PeerMonitor.Probe] = []
         for _ in 0..<5 {
             let answers = probes.filter { $0.address == peers[1].subnet.gateway && !$0.isLarge }
             probes = host.monitor.round(peers, answers: Set(answers))

@@ -116,5 +116,5 @@ struct NetworkCluster {
 }
 
 extension HostNetwork {
-    var rules: String { tunnel.map { serviceRules($0).table.commands(replacing: nil) } ?? "" }
+    var rules: String { tunnel.map { serviceForwarding($0).table.commands(replacing: nil) } ?? "" }
 }

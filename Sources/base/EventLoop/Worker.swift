@@ -24,8 +24,8 @@ package final class Worker<State> {
             name: name, begin: { state.value = make() }, end: { state.value = nil })
         (self.state, self.queue) = (state, queue)
         thread = uv_thread_t()
-        let relay = Relay()
-        bell = Wakeup(on: loop) { relay.heard?() }
+        let callback = LateCallback()
+        bell = Wakeup(on: loop) { callback.run?() }
         bell.closesOnStop = false
         queue.done.withLock { $0.bell = bell.sender }
         let argument = unsafe Unmanaged.passRetained(queue).toOpaque()
@@ -34,11 +34,12 @@ package final class Worker<State> {
             { unsafe Unmanaged<JobQueue>.fromOpaque($0!).takeRetainedValue().work() }, argument)
         precondition(status == 0, "cannot start the thread '\(name)': \(status)")
         // Until it is closed the worker stays, as a handle does.
-        relay.heard = { self.runCompletions() }
+        callback.run = { self.runCompletions() }
         loop.onStop { [weak self] in self?.close() }
     }
 
-    private final class Relay { var heard: (() -> Void)? }
+    /// Holds a closure that can only be made once `self` is initialised.
+    private final class LateCallback { var run: (() -> Void)? }
 
     /// Jobs given and not yet heard of.
     package var pending: Int { waiting.count - completed }

@@ -34,7 +34,7 @@ package struct Frontend: Equatable, Sendable {
     /// How long connections to an instance go on that is offered no more; nil is as long as they like.
     package var drain: Instant.Span?
     /// It has a term that only holds when all that is said goes through our hands.
-    package private(set) var needsRelay = false
+    package private(set) var needsProxy = false
 
     package enum Fault: Error, Equatable, Sendable {
         case noService
@@ -73,8 +73,8 @@ package struct Frontend: Equatable, Sendable {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
         let value = parts.count == 2 ? String(parts[1]) : nil
-        needsRelay =
-            needsRelay || !["policy", "transport", "zone-first"].contains(name)
+        needsProxy =
+            needsProxy || !["policy", "transport", "zone-first"].contains(name)
             || value == Policy.leastConnections.rawValue
         switch name {
         case "policy": policy = try Frontend.choice(name, value)

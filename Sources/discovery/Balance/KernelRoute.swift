@@ -23,7 +23,7 @@ package struct KernelRoute: Equatable, Sendable {
     /// address outside 127.0.0.0/8, no backends or too many, or a backend that is not IPv4.
     package init?(_ frontend: Frontend, _ backends: [Backend], zone: String?) {
         let parts = frontend.address.split(separator: ":", omittingEmptySubsequences: false)
-        guard !frontend.needsRelay, parts.count == 2, let port = UInt16(parts[1]), port > 0,
+        guard !frontend.needsProxy, parts.count == 2, let port = UInt16(parts[1]), port > 0,
             let numbers = KernelRoute.octets(parts[0]), numbers[0] == 127,
             (1...Limits.slots).contains(backends.count),
             backends.allSatisfy({ KernelRoute.octets($0.address[...]) != nil })

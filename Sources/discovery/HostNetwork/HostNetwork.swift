@@ -1,9 +1,9 @@
 /// What one machine's tunnels, service addresses and firewall should be.
 ///
 /// - `HostNetwork` combines the settings, the cluster's records and what the shell observes.
-/// - `Tunnel` is the configuration of WireGuard and podman; `TunnelMonitor` probes the peers.
+/// - `WireGuardLink` is the configuration of WireGuard and podman; `PeerMonitor` probes the peers.
 /// - `PodmanNetworks` decides what podman's network files hold.
-/// - `ServiceRules` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
+/// - `ServiceForwarding` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
 /// - `DatagramRoutes` says which UDP flows the kernel must forget.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///
@@ -37,7 +37,7 @@ package struct HostNetwork: Sendable {
     package let machine: String
     package let settings: NetworkSettings
     package var records: NetworkRecords
-    package var monitor = TunnelMonitor()
+    package var monitor = PeerMonitor()
     package var facts = HostFacts()
     /// Each unit's `Public=`, in the order of their names.
     package var publicPorts: [(unit: String, ports: PortRange)] = []
@@ -55,13 +55,13 @@ package struct HostNetwork: Sendable {
     package var isInPlan: Bool { plan.peers[machine] != nil }
 
     /// Nil while the machine has no subnet, or cannot begin to use it.
-    package var tunnel: Tunnel? {
+    package var tunnel: WireGuardLink? {
         guard settings.wantsNetwork, let range = plan.range, let subnet = plan.subnet(of: machine),
             subnet == subnetInUse || overlap == nil
         else { return nil }
         // A wider range must not take over addresses of the machine's own networks.
         guard facts.overlap(with: range) == nil || facts.hasTunnelRoute(range) else { return nil }
-        return Tunnel(
+        return WireGuardLink(
             of: machine, plan, range: range, subnet: subnet, mtu: mtu, avoiding: monitor.unreachable
         )
     }
@@ -105,8 +105,8 @@ package struct HostNetwork: Sendable {
             ?? plan.peers[machine].flatMap { $0.refusal.isEmpty ? nil : $0.refusal }
     }
 
-    package func serviceRules(_ tunnel: Tunnel) -> ServiceRules {
-        ServiceRules(records, tunnel, facts, avoiding: Set(monitor.unreachable))
+    package func serviceForwarding(_ tunnel: WireGuardLink) -> ServiceForwarding {
+        ServiceForwarding(records, tunnel, facts, avoiding: Set(monitor.unreachable))
     }
 
     package var firewall: Firewall? {

@@ -40,7 +40,7 @@ package struct PodmanNetworks {
     }
 
     /// In this order, no two networks have the alias at any moment.
-    package func changes(for tunnel: Tunnel) -> [Change] {
+    package func changes(for tunnel: WireGuardLink) -> [Change] {
         let own = tunnel.subnet
         let former = files.keys.sorted().compactMap(PodmanNetworks.subnet).filter {
             $0 != own && hasAlias($0)

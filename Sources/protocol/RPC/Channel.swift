@@ -41,15 +41,15 @@ package final class Channel {
             on: loop, to: address, settings, generator: generator,
             security: Security(keyring, dialling: address, over: transport, isStore: isStore),
             transport: transport)
-        let relay = Relay()
-        timer = Timer(on: loop) { _ in relay.channel?.expire() }
-        relay.channel = self
+        let owner = WeakOwner()
+        timer = Timer(on: loop) { _ in owner.channel?.expire() }
+        owner.channel = self
         dialer.onUp = { self.up($0, $1) }
         dialer.onDown = { self.down($1) }
         dialer.onSlow = { self.fail(queued: $0) }
     }
 
-    private final class Relay { weak var channel: Channel? }
+    private final class WeakOwner { weak var channel: Channel? }
 
     package var address: Address { dialer.address }
     package var isUp: Bool { connection != nil }

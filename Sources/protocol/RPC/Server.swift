@@ -28,12 +28,12 @@ package final class Server {
         self.loop = loop
         self.settings = settings
         handshakeLimiter = HandshakeLimiter(on: loop)
-        let relay = Relay()
-        sweeper = Timer(on: loop) { _ in relay.server?.sweep() }
-        relay.server = self
+        let owner = WeakOwner()
+        sweeper = Timer(on: loop) { _ in owner.server?.sweep() }
+        owner.server = self
     }
 
-    private final class Relay { weak var server: Server? }
+    private final class WeakOwner { weak var server: Server? }
 
     package var count: Int { connections.count }
     /// Connections that have not yet shown who they are.

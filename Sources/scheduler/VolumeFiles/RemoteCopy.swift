@@ -60,7 +60,7 @@ struct RemoteCopy {
         }
     }
 
-    /// `body` gets the command of a `Relay`, which inherits the task and the two frames as a file.
+    /// `body` gets the command of a `RsyncBridge`, which inherits the task and the two frames as a file.
     /// The relay appends the exit code of a receiver that fails, which rsync does not always pass on.
     private func call<Value>(
         _ request: String, _ payload: [UInt8], _ body: ([String]) throws -> Value

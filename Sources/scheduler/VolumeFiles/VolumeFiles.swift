@@ -7,7 +7,7 @@
 /// - `Sender` makes the passes of one copy, the last in a `Freeze`. `IncomingCopy` takes them.
 /// - `TreeScan` and `Manifest` find the changes that rsync's check of size and time would miss.
 /// - `Census` notices that a volume has lost all its files.
-/// - `Relay` carries rsync's protocol to the other machine's scheduler.
+/// - `RsyncBridge` carries rsync's protocol to the other machine's scheduler.
 /// - `ArchiveWriter` and `ArchiveReader` convert volumes to and from tar archives, which
 ///   `ChunkMarks` prepares for restic.
 /// - `FileArchive` packs a large relative mount that is only read as an image.
@@ -65,7 +65,7 @@ package enum VolumeHelper {
 
     private static func perform(_ verb: Verb, _ arguments: [String]) throws {
         let (input, output) = (FileDescriptor(borrowing: 0), FileDescriptor(borrowing: 1))
-        if verb == .connect { return try Relay(arguments).run() }
+        if verb == .connect { return try RsyncBridge(arguments).run() }
         let encoded =
             verb == .run ? try Frames.read(from: input) : Base64.decode(arguments.first ?? "") ?? []
         let task = try VolumeTask(decoding: encoded.span)

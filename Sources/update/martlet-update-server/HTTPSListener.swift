@@ -43,7 +43,8 @@ import EventLoop
                 return stream.close()
             }
             open += 1
-            unsafe TLSRelay(SSL_new(context), outer: stream, inner: near) { self.open -= 1 }.start()
+            unsafe TLSTerminator(SSL_new(context), outer: stream, inner: near) { self.open -= 1 }
+                .start()
             guard case .host(let host, _)? = stream.remoteAddress else { return accept(far, "") }
             accept(far, host)
         }
@@ -64,7 +65,7 @@ import EventLoop
 }
 
 /// One connection. The HTTP server's timeouts end it, also during the handshake.
-@safe private final class TLSRelay {
+@safe private final class TLSTerminator {
     private let session: OpaquePointer
     private let outer: Stream
     private let inner: Stream

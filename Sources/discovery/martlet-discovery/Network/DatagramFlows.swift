@@ -2,7 +2,7 @@ import Daemon
 import EventLoop
 import HostNetwork
 import NetworkModel
-import Relay
+import Proxy
 
 /// Deletes the kernel's UDP flows that disagree with the rules, with one sweep at a time.
 final class DatagramFlows {

@@ -9,7 +9,7 @@ final class NetworkKernel {
     private struct Failure: Error, CustomStringConvertible { let description: String }
 
     /// What the kernel has been given.
-    private(set) var tunnel: Tunnel?
+    private(set) var tunnel: WireGuardLink?
     private(set) var firewall: Firewall?
     private(set) var publicKey = ""
     var needsLinks = true
@@ -109,7 +109,7 @@ final class NetworkKernel {
                 netavark: exists ? try run(["nft", "list", "table", "inet", "netavark"]) : "")
             needsPublishedPorts = false
         }
-        let rules = network.serviceRules(wanted)
+        let rules = network.serviceForwarding(wanted)
         if tables[ContainerNetwork.servicesTable] == nil { flows.invalidate() }
         try set(ContainerNetwork.servicesTable, rules.table)
         flows.follow(rules.datagrams)
@@ -121,7 +121,7 @@ final class NetworkKernel {
         network.subnetInUse = wanted.subnet
     }
 
-    private func keepPodmanNetworks(_ tunnel: Tunnel, _ facts: HostFacts) throws {
+    private func keepPodmanNetworks(_ tunnel: WireGuardLink, _ facts: HostFacts) throws {
         let folder = PodmanNetworks.folder
         var files: [String: String] = [:]
         for name in (try? SmallFile.names(in: folder)) ?? [] {

@@ -25,7 +25,7 @@ final class Pinger {
 
     deinit { close(descriptor) }
 
-    func send(_ probes: [TunnelMonitor.Probe], mtu: UInt32) {
+    func send(_ probes: [PeerMonitor.Probe], mtu: UInt32) {
         for probe in probes {
             // The payload is zeros, which add nothing to the checksum.
             let sequence: UInt8 = probe.isLarge ? 1 : 0
@@ -39,8 +39,8 @@ final class Pinger {
         }
     }
 
-    func answers() -> Set<TunnelMonitor.Probe> {
-        var found: Set<TunnelMonitor.Probe> = []
+    func answers() -> Set<PeerMonitor.Probe> {
+        var found: Set<PeerMonitor.Probe> = []
         var head = [UInt8](repeating: 0, count: Pinger.ipHeader + 8)
         while unsafe recv(descriptor, &head, head.count, 0) == head.count {
             guard head[20] == 0, head[24...25].elementsEqual(Pinger.identifier) else { continue }

@@ -1,7 +1,7 @@
 import Balance
 import Daemon
 import EventLoop
-import Relay
+import Proxy
 
 /// Programs nftables to forward local connections for the routes that need no proxy. The proxy
 /// keeps listening, and serves any connection that the kernel does not forward.

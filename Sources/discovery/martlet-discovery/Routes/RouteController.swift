@@ -5,13 +5,13 @@ import Daemon
 import EventLoop
 import NetworkModel
 import Prometheus
-import Relay
+import Proxy
 import Wire
 
 /// Listens on a local address for each route, and proxies its connections to the instances of the
 /// route's service.
 final class RouteController {
-    private let poller: RelayPoller
+    private let poller: ProxyPoller
     private let feed: CatalogFeed
     private let log: Log
     private let machine: String
@@ -32,7 +32,7 @@ final class RouteController {
         machine: String, _ kernelRoutes: KernelRouteController?, _ log: Log
     ) throws(LoopFailure) {
         self.kernelRoutes = kernelRoutes
-        poller = try RelayPoller(on: loop)
+        poller = try ProxyPoller(on: loop)
         self.feed = feed
         self.log = log
         self.machine = machine

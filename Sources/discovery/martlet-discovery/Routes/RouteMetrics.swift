@@ -1,6 +1,6 @@
 import Balance
 import Prometheus
-import Relay
+import Proxy
 
 /// The figures of one route at the time of a scrape.
 struct RouteMetrics {

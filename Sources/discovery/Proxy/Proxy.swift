@@ -3,7 +3,7 @@
 ///
 /// - `TCPProxy` and `UDPProxy` listen on an address and get backends from `ProxyOptions.choose`.
 /// - `TCPSession` is one connection. Each direction can be shut down separately.
-/// - `RelayPoller` holds the epoll set, buffer and pipes that all connections share.
+/// - `ProxyPoller` holds the epoll set, buffer and pipes that all connections share.
 /// - `PacketFilter` runs nftables commands, for routes that bypass the proxy.
 ///
 /// Invariants:

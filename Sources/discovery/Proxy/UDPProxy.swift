@@ -15,7 +15,7 @@ package final class UDPProxy: PollHandler, ProxyListener {
     package private(set) var unserved = 0
 
     package init(
-        on poller: RelayPoller, _ address: SocketAddress, _ options: ProxyOptions
+        on poller: ProxyPoller, _ address: SocketAddress, _ options: ProxyOptions
     ) throws(LoopFailure) {
         self.options = options
         let socket = Socket.make(for: address, SOCK_DGRAM)

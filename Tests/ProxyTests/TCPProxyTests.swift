@@ -1,13 +1,13 @@
 import Base
 import EventLoop
 import Glibc
-import Relay
+import Proxy
 import Testing
 
 @Suite struct GateTests {
-    let house: RelayFixture
+    let house: ProxyFixture
 
-    init() throws { house = try RelayFixture() }
+    init() throws { house = try ProxyFixture() }
 
     /// Says everything again, and ends when the caller has.
     private func echo(_ stream: EventLoop.Stream) {

@@ -7,7 +7,7 @@ internal import TLS
 internal import Wire
 
 /// Connects standard input and output with the receiver of a task, through its machine's scheduler.
-final class Relay {
+final class RsyncBridge {
     private let loop = Loop()
     private let task: VolumeTask
     private let keyring: Keyring?
@@ -71,7 +71,7 @@ final class Relay {
     private func send() {
         guard let call else { return }
         while input == nil, !call.isFull {
-            guard let bytes = try? preamble.read(limit: Relay.part), !bytes.isEmpty else {
+            guard let bytes = try? preamble.read(limit: RsyncBridge.part), !bytes.isEmpty else {
                 return openInput(call)
             }
             call.type(bytes)
@@ -82,8 +82,9 @@ final class Relay {
     private func openInput(_ call: MachineCall) {
         input = try? Stream(adopting: dup(0), .unix, on: loop)
         input?.onRead = { [unowned self] bytes in
-            for start in stride(from: 0, to: bytes.count, by: Relay.part) {
-                call.type(bytes.extracting(start..<min(bytes.count, start + Relay.part)).array)
+            for start in stride(from: 0, to: bytes.count, by: RsyncBridge.part) {
+                call.type(
+                    bytes.extracting(start..<min(bytes.count, start + RsyncBridge.part)).array)
             }
             if call.isFull { input?.pauseReading() }
             return bytes.count

@@ -34,7 +34,7 @@ struct StreamDirection {
     }
 
     /// Forwards data until either side would block.
-    mutating func run(from source: Int32, to target: Int32, _ board: RelayPoller) -> Progress {
+    mutating func run(from source: Int32, to target: Int32, _ board: ProxyPoller) -> Progress {
         guard !isDone else { return .isDone }
         for _ in 0..<Limits.moves {
             if let pace = deliver(to: target, board) { return pace }
@@ -50,7 +50,7 @@ struct StreamDirection {
     }
 
     /// Writes buffered data; nil once all of it is written.
-    private mutating func deliver(to target: Int32, _ board: RelayPoller) -> Progress? {
+    private mutating func deliver(to target: Int32, _ board: ProxyPoller) -> Progress? {
         while pipe.map({ $0.held > 0 }) ?? false {
             let count = pipe!.drain(to: target)
             if count == -EAGAIN { return .blocked }
@@ -68,7 +68,7 @@ struct StreamDirection {
     }
 
     /// Returns the number of bytes read, 0 at EOF, or a negative errno.
-    private mutating func copy(_ source: Int32, _ target: Int32, _ board: RelayPoller) -> Int {
+    private mutating func copy(_ source: Int32, _ target: Int32, _ board: ProxyPoller) -> Int {
         let count = unsafe recv(
             source, board.buffer.baseAddress, Limits.copy, Int32(MSG_DONTWAIT))
         guard count > 0 else { return count < 0 ? -Int(errno) : 0 }
@@ -92,7 +92,7 @@ struct StreamDirection {
         return sent < 0 ? -Int(errno) : sent
     }
 
-    private mutating func handleRead(_ status: Int, _ board: RelayPoller) -> Progress? {
+    private mutating func handleRead(_ status: Int, _ board: ProxyPoller) -> Progress? {
         switch status {
         case 1...: isUsed = true
         case 0: hasEnded = true
@@ -106,14 +106,14 @@ struct StreamDirection {
         return nil
     }
 
-    private mutating func releasePipe(_ board: RelayPoller) {
+    private mutating func releasePipe(_ board: ProxyPoller) {
         guard let pipe, pipe.held == 0 else { return }
         board.releasePipe(pipe)
         self.pipe = nil
     }
 
     /// Releases the buffer and the pipe.
-    mutating func close(_ board: RelayPoller) {
+    mutating func close(_ board: ProxyPoller) {
         if let pipe { pipe.held == 0 ? board.releasePipe(pipe) : pipe.close() }
         pipe = nil
         pending = []

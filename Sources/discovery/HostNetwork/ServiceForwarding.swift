@@ -5,7 +5,7 @@ internal import UnitFiles
 internal import Wire
 
 /// The rules that balance each service's address over its instances.
-package struct ServiceRules {
+package struct ServiceForwarding {
     private struct Target {
         var instance: Instance
         var endpoint: NetworkPlan.Endpoint
@@ -14,10 +14,13 @@ package struct ServiceRules {
     package private(set) var datagrams: DatagramRoutes
     private var services: [(address: IPv4Address, rules: [String])] = []
     private let records: NetworkRecords
-    private let tunnel: Tunnel
+    private let tunnel: WireGuardLink
     private let facts: HostFacts
 
-    init(_ records: NetworkRecords, _ tunnel: Tunnel, _ facts: HostFacts, avoiding: Set<String>) {
+    init(
+        _ records: NetworkRecords, _ tunnel: WireGuardLink, _ facts: HostFacts,
+        avoiding: Set<String>
+    ) {
         (self.records, self.tunnel, self.facts) = (records, tunnel, facts)
         datagrams = DatagramRoutes(serviceRange: tunnel.range.serviceRange, facts)
         let lost = records.lostInstances
@@ -32,7 +35,7 @@ package struct ServiceRules {
             targets[address, default: []] += chosen.filter { $0.instance.priority == priority }
             for target in chosen { datagrams.add(target.endpoint, to: address) }
         }
-        services = targets.keys.sorted().map { ($0, ServiceRules.rules(targets[$0]!)) }
+        services = targets.keys.sorted().map { ($0, ServiceForwarding.rules(targets[$0]!)) }
     }
 
     /// A connection is translated once on each machine, so a local published port is skipped.

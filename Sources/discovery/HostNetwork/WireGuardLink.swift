@@ -3,7 +3,7 @@ package import NetworkModel
 internal import Wire
 
 /// A machine's WireGuard link, and the podman network behind it.
-package struct Tunnel: Equatable, Sendable {
+package struct WireGuardLink: Equatable, Sendable {
     package struct Peer: Equatable, Sendable {
         package let name: String
         let key: String
@@ -56,7 +56,7 @@ package struct Tunnel: Equatable, Sendable {
             return "[Peer]\nPublicKey = \(peer.key)\n"
                 + (peer.endpoint.map { "Endpoint = \($0)\n" } ?? "")
                 + "AllowedIPs = \(subnets.joined(separator: ", "))\n"
-                + (isBehindNAT ? "PersistentKeepalive = \(Tunnel.keepalive)\n" : "")
+                + (isBehindNAT ? "PersistentKeepalive = \(WireGuardLink.keepalive)\n" : "")
         }
         return "[Interface]\nPrivateKey = \(privateKey)\nListenPort = \(ContainerNetwork.port)\n"
             + sections.joined()

@@ -4,7 +4,7 @@ package import EventLoop
 internal import Glibc
 
 /// The epoll set, copy buffer and spare pipes that all proxied connections share.
-@safe package final class RelayPoller {
+@safe package final class ProxyPoller {
     package let loop: Loop
     let buffer: UnsafeMutableRawBufferPointer
     private let epoll: Int32
@@ -133,12 +133,12 @@ struct Event {
 
 /// The base class of objects with sockets in the epoll set.
 package class PollHandler {
-    let poller: RelayPoller
+    let poller: ProxyPoller
     fileprivate(set) var slot = -1
     /// False for listeners.
     var isSession: Bool { true }
 
-    init(_ board: RelayPoller) { self.poller = board }
+    init(_ board: ProxyPoller) { self.poller = board }
 
     func handle(_ event: Event, at end: End) {}
     /// Called every `Limits.round` to check timeouts.

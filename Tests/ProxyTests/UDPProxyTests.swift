@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Glibc
-import Relay
+import Proxy
 import Testing
 
 /// A non-blocking UDP socket on 127.0.0.1.
@@ -64,14 +64,14 @@ private final class UDPPeer {
 }
 
 @Suite struct DatagramTests {
-    let house: RelayFixture
+    let house: ProxyFixture
 
-    init() throws { house = try RelayFixture() }
+    init() throws { house = try ProxyFixture() }
 
     private func gate(_ terms: ProxyOptions) throws -> (UDPProxy, SocketAddress) {
         let gate = try UDPProxy(
             on: house.poller, SocketAddress(literal: "127.0.0.1", port: 0)!, terms)
-        return (gate, RelayFixture.literal(gate.address))
+        return (gate, ProxyFixture.literal(gate.address))
     }
 
     @Test func lettersAndAnswersFindTheirWay() throws {

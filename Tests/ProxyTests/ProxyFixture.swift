@@ -1,17 +1,17 @@
 import Base
 import EventLoop
-import Relay
+import Proxy
 import Testing
 
 /// Backends, a proxy and clients on one event loop.
-final class RelayFixture {
+final class ProxyFixture {
     let loop = Loop()
-    let poller: RelayPoller
+    let poller: ProxyPoller
     var targets: [SocketAddress] = []
     var outcomes: [String] = []
     private var next = 0
 
-    init() throws { poller = try RelayPoller(on: loop) }
+    init() throws { poller = try ProxyPoller(on: loop) }
 
     deinit {
         loop.stop()

@@ -2,7 +2,7 @@ package import NetworkModel
 
 /// Decides which peers to ping through their tunnels, and what their silence means. A peer's kernel
 /// answers, so its daemons need not run.
-package struct TunnelMonitor: Equatable, Sendable {
+package struct PeerMonitor: Equatable, Sendable {
     package struct Probe: Hashable, Sendable {
         package var address: IPv4Address
         /// It fills the tunnel's MTU.
@@ -20,7 +20,7 @@ package struct TunnelMonitor: Equatable, Sendable {
     }
 
     private var misses: [String: Misses] = [:]
-    private var asked: [Tunnel.Peer] = []
+    private var asked: [WireGuardLink.Peer] = []
     private var next = 0
     /// Both are in the order of the names.
     package private(set) var unreachable: [String] = []
@@ -33,17 +33,17 @@ package struct TunnelMonitor: Equatable, Sendable {
     package init() {}
 
     /// Judges the last round by its answers, and returns the probes of the next.
-    package mutating func round(_ peers: [Tunnel.Peer], answers: Set<Probe>) -> [Probe] {
+    package mutating func round(_ peers: [WireGuardLink.Peer], answers: Set<Probe>) -> [Probe] {
         for peer in asked { judge(peer, answers) }
         let isFirst = asked.isEmpty
         let suspects = misses.isEmpty ? [] : peers.filter { misses[$0.name] != nil }
         misses = Dictionary(uniqueKeysWithValues: suspects.map { ($0.name, misses[$0.name]!) })
-        unreachable = suspects.map(\.name).filter { misses[$0]!.all >= TunnelMonitor.threshold }
+        unreachable = suspects.map(\.name).filter { misses[$0]!.all >= PeerMonitor.threshold }
         dropsLargePackets = suspects.map(\.name).filter {
-            misses[$0]!.large >= TunnelMonitor.threshold
+            misses[$0]!.large >= PeerMonitor.threshold
         }
         // After a reboot, each peer keeps sending with its old session until it hears from this machine.
-        let count = isFirst ? peers.count : min(peers.count, TunnelMonitor.peersPerRound)
+        let count = isFirst ? peers.count : min(peers.count, PeerMonitor.peersPerRound)
         let others = (0..<count).map { peers[(next + $0) % peers.count] }
         next = (next + count) % max(1, peers.count)
         asked = suspects + others.filter { misses[$0.name] == nil }
@@ -51,7 +51,7 @@ package struct TunnelMonitor: Equatable, Sendable {
             + asked.map { Probe($0.subnet.gateway, isLarge: true) }
     }
 
-    private mutating func judge(_ peer: Tunnel.Peer, _ answers: Set<Probe>) {
+    private mutating func judge(_ peer: WireGuardLink.Peer, _ answers: Set<Probe>) {
         let old = misses[peer.name] ?? Misses()
         if answers.contains(Probe(peer.subnet.gateway, isLarge: true)) {
             misses[peer.name] = nil

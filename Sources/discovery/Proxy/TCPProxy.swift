@@ -73,7 +73,7 @@ package protocol ProxyListener: AnyObject {
 
 /// A TCP listener that proxies each connection to a backend.
 package final class TCPProxy: ProxyListener {
-    let poller: RelayPoller
+    let poller: ProxyPoller
     let options: ProxyOptions
     private var acceptor: DescriptorListener?
     private var sessions: [ObjectIdentifier: TCPSession] = [:]
@@ -82,7 +82,7 @@ package final class TCPProxy: ProxyListener {
     package private(set) var unserved = 0
 
     package init(
-        on poller: RelayPoller, _ address: Address, _ options: ProxyOptions
+        on poller: ProxyPoller, _ address: Address, _ options: ProxyOptions
     ) throws(LoopFailure) {
         self.poller = poller
         self.options = options
