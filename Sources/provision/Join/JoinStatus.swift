@@ -33,6 +33,14 @@ package struct JoinStatus: Equatable, Sendable {
         "state = \(state.rawValue)\nmessage = \(quoted(message))\nversion = 1\n"
     }
 
+    /// The command that a member names in its message while it waits for a recovery.
+    static let recoveryCommand = "martlet cluster recover"
+
+    /// The released status file has no field for this, so it is read from the message.
+    package static func awaitsRecovery(message: String) -> Bool {
+        message.contains(recoveryCommand)
+    }
+
     package static func isJoined(file: String) -> Bool { file.hasPrefix("state = joined\n") }
 }
 

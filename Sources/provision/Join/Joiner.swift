@@ -331,7 +331,7 @@ package struct Joiner: Equatable, Sendable {
         }
         let goal =
             if machine.cluster == nil, settings.role == .member, knowsCluster(answers) {
-                "a member of the existing cluster, or for 'martlet cluster recover'"
+                "a member of the existing cluster, or for '\(JoinStatus.recoveryCommand)'"
             } else if isFounder {
                 (majoritySince == nil ? "a majority of the" : "the other")
                     + " listed members, to bootstrap the cluster"

@@ -1,4 +1,5 @@
 package import Base
+internal import Join
 
 /// One machine's way from its own system into the cluster.
 package struct HostProgress: Equatable, Sendable {
@@ -88,7 +89,7 @@ package struct HostProgress: Equatable, Sendable {
             let reason = hasRebooted ? new.facts["provisioning-failed"] : "it has not rebooted"
             return fail(reason ?? "it has not applied its cloud-config")
         case .image: return hold(in: .ready, at: now)
-        case .joining(let reason) where isForRecovery && reason.contains("martlet cluster recover"):
+        case .joining(let reason) where isForRecovery && JoinStatus.awaitsRecovery(message: reason):
             return hold(in: .joined, at: now)
         case .joining(let reason):
             detail = reason

@@ -69,7 +69,7 @@ struct Registration {
             isRestart = true
             admit(&effects)
         } else if let (holder, other) = sameID.first {
-            return wait(for: "machine '\(holder)' at \(other.address)", at: now, &effects)
+            return wait(for: (holder, other.address), at: now, &effects)
         }
         record.id.isEmpty ? admit(&effects) : claimID(at: now, &effects)
     }
@@ -77,7 +77,7 @@ struct Registration {
     mutating func handleLease(_ reply: StoreReply, at now: Instant, _ effects: inout Effects) {
         switch reply {
         case .failed(.leaseExists, _) where !isAdmitted:
-            wait(for: "another machine", at: now, &effects)
+            wait(for: nil, at: now, &effects)
         case .granted, .failed(.leaseExists, _):
             effects.append(.store(.renew(lease: lease, ttl: Limits.machineIDTTL, since: requested)))
             connectedSince = now
@@ -106,12 +106,16 @@ struct Registration {
         hasConflict = false
     }
 
-    private mutating func wait(for holder: String, at now: Instant, _ effects: inout Effects) {
-        let conflict = "machine ID \(record.id) is already used by \(holder)"
+    /// `holder` is nil if only the lease shows that the ID is in use.
+    private mutating func wait(
+        for holder: (name: String, address: String)?, at now: Instant, _ effects: inout Effects
+    ) {
+        let other = holder.map { "machine '\($0.name)' at \($0.address)" } ?? "another machine"
+        let conflict = "machine ID \(record.id) is already used by \(other)"
         conflicts += 1
         guard conflicts <= Limits.registrationAttempts else {
             let advice =
-                holder.hasPrefix("machine '\(name)'")
+                holder?.name == name
                 ? "if this machine is a clone, run 'martlet machine reset --local --new-name NAME'"
                 : "if this machine is a clone, delete /etc/machine-id, run "
                     + "'systemd-machine-id-setup' and reboot"
