@@ -150,6 +150,7 @@ let package = Package(
         // base
         library("base/Base", ["CChecksum"]),
         library("base/YAML", ["CYAML"]),
+        library("base/XML", ["CExpat"]),
         library("base/EventLoop", ["CUV", "Base"]),
         library("base/HTTP", ["CHTTP", "EventLoop", "Base"]),
         library("base/Fetch", ["CCurl", "EventLoop", "Base"]),
@@ -172,7 +173,7 @@ let package = Package(
         library("host/AttachedFiles", ["UnitFiles", "Daemon"]),
         library("host/Probes", ["ServiceRegistration", "Fetch", "EventLoop", "Base"]),
         library(
-            "host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "TLS", "CExpat", "CTLS", "Base"]),
+            "host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "TLS", "XML", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(
@@ -394,7 +395,7 @@ let package = Package(
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
-        library("update/Omaha", ["CExpat", "Base"]),
+        library("update/Omaha", ["XML", "Base"]),
         library(
             "update/UpdateEngine",
             ["ClusterModel", "BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),

@@ -9,7 +9,8 @@ enum Layers {
 
     /// Targets without IO. They import no system module.
     static let pure: Set = [
-        "Base", "StoreWire", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog",
+        "Base", "StoreWire", "Wire", "DNS", "YAML", "XML", "Raft", "MVCC", "WAL", "Archive",
+        "Catalog",
         "KeysAPI",
         "GatewayAPI", "Names", "ServiceRegistration", "Balance", "Templates", "UnitFiles",
         "Placement",

@@ -1,3 +1,5 @@
+internal import XML
+
 /// One page of the response to ListObjectsV2.
 package struct BucketListing: Equatable, Sendable {
     /// Where a page begins.
@@ -15,18 +17,19 @@ package struct BucketListing: Equatable, Sendable {
 
     package init(_ body: [UInt8]) throws(StorageFailure) {
         let failure = StorageFailure("its response is not an S3 listing. Check the endpoint")
-        guard let root = XMLElement(parsing: body), root.name == "ListBucketResult" else {
+        guard let root = try? XMLElement(parsing: body), root.name == "ListBucketResult" else {
             throw failure
         }
-        objects = try root.children.filter { $0.name == "Contents" }.map {
+        objects = try root.all("Contents").map {
             (entry) throws(StorageFailure) in
-            guard let key = entry["Key"], let size = entry["Size"].flatMap({ Int($0) }), size >= 0
+            guard let key = entry.text(of: "Key"),
+                let size = entry.text(of: "Size").flatMap({ Int($0) }), size >= 0
             else { throw failure }
             return StoredObject(name: key, size: size)
         }
-        if root["IsTruncated"] != "true" {
+        if root.text(of: "IsTruncated") != "true" {
             next = nil
-        } else if let token = root["NextContinuationToken"], !token.isEmpty {
+        } else if let token = root.text(of: "NextContinuationToken"), !token.isEmpty {
             next = .token(token)
         } else if let last = objects.last {
             next = .after(key: last.name)
@@ -63,7 +66,7 @@ package struct BucketRefusal: Equatable, Sendable {
     /// An error's message may quote the request with its credentials, so only its code is used.
     package init(status: Int, body: [UInt8]) {
         self.status = status
-        code = XMLElement(parsing: body)?["Code"].flatMap {
+        code = (try? XMLElement(parsing: body))?.text(of: "Code").flatMap {
             (1...64).contains($0.utf8.count) && $0.utf8.allSatisfy(\.isAlphanumeric) ? $0 : nil
         }
     }

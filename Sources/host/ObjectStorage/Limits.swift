@@ -12,10 +12,9 @@ enum Limits {
     static let longestPause = Instant.Span.seconds(30)
     /// How long a request is repeated if the server has not served any.
     static let firstContact = Instant.Span.seconds(2)
-    /// The bytes of one page of a listing, the pages of a listing, and the nesting of XML.
+    /// The bytes of one page of a listing, and the pages of a listing.
     static let listingBytes = 8 << 20
     static let listingPages = 100_000
-    static let depth = 16
     /// The bytes of an address, and of each other setting but the CAs.
     static let settingBytes = 4_096
     /// S3 takes no more in one request.

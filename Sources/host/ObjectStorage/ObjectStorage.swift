@@ -8,7 +8,7 @@
 /// - A listing is complete, or a failure. A bucket's request fails only after `BucketRetries`.
 /// - No failure's text contains a credential, or text of a server that could repeat one.
 ///
-/// Imports: `Fetch`, `Daemon`, `EventLoop`, `TLS`, `CExpat`, `CTLS`, `Base`, the C library. Never: the
+/// Imports: `Fetch`, `Daemon`, `EventLoop`, `TLS`, `XML`, `CTLS`, `Base`, the C library. Never: the
 /// meaning of an object, the store.
 internal import Base
 package import Daemon

@@ -1,3 +1,5 @@
+internal import XML
+
 /// What a client reports: the `eventtype` and `eventresult` of an `<event>`.
 package struct OmahaEvent: Equatable, Sendable {
     package static let downloadStarted = OmahaEvent(type: 13, result: 1)
@@ -76,7 +78,7 @@ package struct OmahaRequest: Equatable, Sendable {
     }
 
     package static func parse(_ bytes: [UInt8]) throws(OmahaError) -> [OmahaRequest] {
-        let apps = try XMLReader.read(bytes, root: "request").all("app").map(OmahaRequest.init)
+        let apps = try Omaha.parse(bytes, root: "request").all("app").map(OmahaRequest.init)
         guard (1...8).contains(apps.count) else { throw OmahaError("it must have 1 to 8 <app>s") }
         let isShort = apps.allSatisfy { app in
             [app.appID, app.machineID, app.alias, app.version, app.track, app.board]

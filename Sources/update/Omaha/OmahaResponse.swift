@@ -1,4 +1,5 @@
 internal import Base
+internal import XML
 
 package struct OmahaOffer: Equatable, Sendable {
     package struct Package: Equatable, Sendable {
@@ -69,7 +70,7 @@ package enum OmahaResponse: Equatable, Sendable {
 
     /// Reads the answer for the first application.
     package init(parsing bytes: [UInt8]) throws(OmahaError) {
-        guard let app = try XMLReader.read(bytes, root: "response").child("app") else {
+        guard let app = try Omaha.parse(bytes, root: "response").child("app") else {
             throw OmahaError("it has no <app>")
         }
         guard ["ok", ""].contains(app["status"]) else {

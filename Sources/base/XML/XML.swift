@@ -1,16 +1,34 @@
-/// An element with its attributes and children. Omaha's messages have no text.
-struct XMLElement: Equatable {
+/// Reads and writes the small XML documents of Omaha and S3. The parser is Expat.
+///
+/// Invariants:
+/// - A DOCTYPE is refused, so no document can define an entity.
+/// - The depth of a document is bounded. Its size is the caller's to bound.
+///
+/// Imports: `CExpat`. Never: files, namespaces, the meaning of an element.
+
+/// An element with its attributes, text and children.
+package struct XMLElement: Equatable {
     struct Attribute: Equatable {
         var name: String
         var value: String
     }
 
-    var name: String
+    /// Why bytes are not an acceptable document, as a clause that begins with "it".
+    package struct Fault: Error, Equatable {
+        package let reason: String
+    }
+
+    package let name: String
     var attributes: [Attribute]
-    var children: [XMLElement]
+    /// The character data that was read. No document that Martlet writes has any.
+    var text: [UInt8] = []
+    package internal(set) var children: [XMLElement]
+
+    /// Returns the root element of a document.
+    package init(parsing bytes: [UInt8]) throws(Fault) { self = try XMLReader().parse(bytes) }
 
     /// Attributes without a value are left out.
-    init(
+    package init(
         _ name: String, _ attributes: KeyValuePairs<String, String?> = [:],
         _ children: [XMLElement] = []
     ) {
@@ -22,14 +40,19 @@ struct XMLElement: Equatable {
     }
 
     /// Empty if the attribute is missing.
-    subscript(attribute: String) -> String {
+    package subscript(attribute: String) -> String {
         attributes.first { $0.name == attribute }?.value ?? ""
     }
 
-    func child(_ name: String) -> XMLElement? { children.first { $0.name == name } }
-    func all(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
+    package func child(_ name: String) -> XMLElement? { children.first { $0.name == name } }
+    package func all(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
 
-    var document: [UInt8] {
+    /// The text of the first child of this name.
+    package func text(of name: String) -> String? {
+        child(name).map { String(decoding: $0.text, as: UTF8.self) }
+    }
+
+    package var document: [UInt8] {
         var bytes = Array("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n".utf8)
         bytes.reserveCapacity(1_024)
         write(into: &bytes)

@@ -1,6 +1,6 @@
 internal import CExpat
 
-/// Reads one document with Expat. A DOCTYPE is refused, so no entity can be defined.
+/// Reads one document with Expat.
 @safe final class XMLReader {
     private static let depthLimit = 16
 
@@ -9,22 +9,16 @@ internal import CExpat
     private var stack = [XMLElement("")]
     private var refusal: String?
 
-    static func read(_ bytes: [UInt8], root name: String) throws(OmahaError) -> XMLElement {
-        guard bytes.count <= Omaha.messageLimit else {
-            throw OmahaError("it is over \(Omaha.messageLimit) bytes")
-        }
-        let root = try XMLReader().parse(bytes)
-        guard root.name == name else { throw OmahaError("its root element is not <\(name)>") }
-        guard root["protocol"] == "3.0" else { throw OmahaError("its protocol is not 3.0") }
-        return root
-    }
-
-    private init() {
+    init() {
         unsafe parser = XML_ParserCreate(nil)!
         unsafe XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
         unsafe XML_SetElementHandler(
             parser, { unsafe XMLReader.reader($0).open($1!, $2!) },
             { reader, _ in unsafe XMLReader.reader(reader).close() })
+        unsafe XML_SetCharacterDataHandler(parser) { reader, text, count in
+            unsafe XMLReader.reader(reader)
+                .add(Array(UnsafeRawBufferPointer(start: text, count: Int(count))))
+        }
         unsafe XML_SetStartDoctypeDeclHandler(parser) { reader, _, _, _, _ in
             unsafe XMLReader.reader(reader).refuse("it has a DOCTYPE; entities are not supported")
         }
@@ -36,16 +30,16 @@ internal import CExpat
         unsafe Unmanaged<XMLReader>.fromOpaque(pointer!).takeUnretainedValue()
     }
 
-    private func parse(_ bytes: [UInt8]) throws(OmahaError) -> XMLElement {
+    func parse(_ bytes: [UInt8]) throws(XMLElement.Fault) -> XMLElement {
         let status = unsafe bytes.withUnsafeBytes {
             unsafe XML_Parse(
                 parser, $0.baseAddress?.assumingMemoryBound(to: CChar.self), Int32($0.count), 1)
         }
-        if let refusal { throw OmahaError(refusal) }
+        if let refusal { throw XMLElement.Fault(reason: refusal) }
         guard status == XML_STATUS_OK, let root = stack[0].children.first else {
             let reason = unsafe String(cString: XML_ErrorString(XML_GetErrorCode(parser)))
             let line = unsafe XML_GetCurrentLineNumber(parser)
-            throw OmahaError("it is not XML: line \(line): \(reason)")
+            throw XMLElement.Fault(reason: "it is not XML: line \(line): \(reason)")
         }
         return root
     }
@@ -63,6 +57,8 @@ internal import CExpat
         }
         stack.append(element)
     }
+
+    private func add(_ text: [UInt8]) { stack[stack.count - 1].text += text }
 
     private func close() {
         let element = stack.removeLast()
