@@ -1,5 +1,5 @@
 /// Types shared by all targets: time, seeded random numbers, checksums, byte buffers, JSON, text
-/// decoding and escaping, and number formats.
+/// decoding and escaping, number formats, and IP addresses.
 ///
 /// Everything here is deterministic. An `Instant` is passed in, never read from a clock; a
 /// `SeededGenerator` is seeded by its caller; a checksum depends only on its input.

@@ -86,13 +86,7 @@ internal import Glibc
     }
 
     private static func literal(_ bytes: UnsafeBufferPointer<UInt8>) -> String? {
-        guard bytes.count == 4 || bytes.count == 16 else { return nil }
-        var text = [CChar](repeating: 0, count: 64)
-        let family = bytes.count == 4 ? AF_INET : AF_INET6
-        guard unsafe inet_ntop(family, bytes.baseAddress, &text, socklen_t(text.count)) != nil
-        else { return nil }
-        return String(
-            decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        unsafe IPAddress(bytes: Array(bytes))?.description
     }
 
     /// The member, if it names just one.
@@ -108,7 +102,7 @@ internal import Glibc
 
     /// Whether it is for a server of this DNS name, or at this IP address.
     package func isFor(host: String) -> Bool {
-        if IPAddress.isOne(host) { return unsafe X509_check_ip_asc(raw, host, 0) == 1 }
+        if Certificate.isIPAddress(host) { return unsafe X509_check_ip_asc(raw, host, 0) == 1 }
         let flags =
             UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT)
             | UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
@@ -185,8 +179,9 @@ package enum Day {
     }
 }
 
-enum IPAddress {
-    static func isOne(_ text: String) -> Bool {
+extension Certificate {
+    /// OpenSSL decides, because it reads the text afterwards, and accepts more than `IPAddress`.
+    static func isIPAddress(_ text: String) -> Bool {
         let octets = unsafe a2i_IPADDRESS(text)
         defer { unsafe ASN1_STRING_free(octets) }
         return unsafe octets != nil

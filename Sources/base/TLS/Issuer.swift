@@ -142,7 +142,7 @@ package struct Issuer {
         var uses: [String] = []
         if subject.servesClients { uses.append("serverAuth") }
         if subject.callsServers { uses.append("clientAuth") }
-        var names = subject.addresses.map { IPAddress.isOne($0) ? "IP:\($0)" : "DNS:\($0)" }
+        var names = subject.addresses.map { Certificate.isIPAddress($0) ? "IP:\($0)" : "DNS:\($0)" }
         if let member = subject.memberName {
             names.append("URI:\(Certificate.memberPrefix)\(MemberURI.encode(member))")
         }
@@ -207,7 +207,7 @@ extension Issuer.Subject {
 
     /// A wildcard may stand for the first label.
     private static func isAddress(_ text: String) -> Bool {
-        if IPAddress.isOne(text) { return true }
+        if Certificate.isIPAddress(text) { return true }
         let name = text.hasPrefix("*.") ? text.dropFirst(2) : text[...]
         let labels = name.split(separator: ".", omittingEmptySubsequences: false)
         return name.utf8.count <= 253

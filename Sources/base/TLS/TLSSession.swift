@@ -32,7 +32,7 @@ internal import CTLS
         if !context.authorities.isEmpty {
             unsafe SSL_set_verify(raw, SSL_VERIFY_PEER, Verifier.callback)
         }
-        if let host = expectation.dialledHost, !IPAddress.isOne(host) {
+        if let host = expectation.dialledHost, !Certificate.isIPAddress(host) {
             unsafe ctls_set_server_name(raw, host)
         }
         unsafe advance(UnsafeRawBufferPointer(start: nil, count: 0), &out)

@@ -53,13 +53,3 @@ void cdns_take_back(struct cdns_pen *pen, size_t count) {
 int cdns_search(const char *name, uint16_t type, uint8_t *answer, int limit) {
     return res_search(name, ns_c_in, type, answer, limit);
 }
-
-int cdns_address(const char *text, uint8_t bytes[16]) {
-    if (inet_pton(AF_INET, text, bytes) == 1) return 4;
-    return inet_pton(AF_INET6, text, bytes) == 1 ? 16 : 0;
-}
-
-void cdns_address_text(const uint8_t *bytes, int count, char text[46]) {
-    text[0] = 0;
-    inet_ntop(count == 4 ? AF_INET : AF_INET6, bytes, text, 46);
-}

@@ -1,22 +1,14 @@
+internal import Base
+
+/// An IPv4 address as a number, for the arithmetic of ranges. `IPAddress` parses it.
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let number: UInt32
 
     package init(number: UInt32) { self.number = number }
 
-    /// Takes the dotted form without leading zeros, which other programs would read as octal.
     package init?(_ text: some StringProtocol) {
-        var (number, octet, digits, dots) = (UInt32(0), UInt32(0), 0, 0)
-        for byte in text.utf8 {
-            if byte == UInt8(ascii: "."), digits > 0, dots < 3 {
-                (number, octet, digits, dots) = (number << 8 | octet, 0, 0, dots + 1)
-                continue
-            }
-            guard byte >= 0x30, byte <= 0x39, digits == 0 || octet > 0 else { return nil }
-            (octet, digits) = (octet * 10 + UInt32(byte - 0x30), digits + 1)
-            guard octet < 256 else { return nil }
-        }
-        guard dots == 3, digits > 0 else { return nil }
-        self.number = number << 8 | octet
+        guard let number = IPAddress.number(ofIPv4: Substring(text)) else { return nil }
+        self.number = number
     }
 
     package var description: String {

@@ -24,22 +24,15 @@ package struct KernelRoute: Equatable, Sendable {
     package init?(_ frontend: Frontend, _ backends: [Backend], zone: String?) {
         let parts = frontend.address.split(separator: ":", omittingEmptySubsequences: false)
         guard !frontend.needsProxy, parts.count == 2, let port = UInt16(parts[1]), port > 0,
-            let numbers = KernelRoute.octets(parts[0]), numbers[0] == 127,
+            let numbers = IPAddress.octets(ofIPv4: parts[0]), numbers[0] == 127,
             (1...Limits.slots).contains(backends.count),
-            backends.allSatisfy({ KernelRoute.octets($0.address[...]) != nil })
+            backends.allSatisfy({ IPAddress.octets(ofIPv4: $0.address[...]) != nil })
         else { return nil }
         address = numbers.map(String.init).joined(separator: ".")
         self.port = port
         transport = frontend.transport
         distribution = frontend.policy == .consistentHash ? .sourceHash : .roundRobin
         slots = KernelRoute.slots(frontend.policy, backends, zone)
-    }
-
-    private static func octets(_ address: Substring) -> [UInt8]? {
-        let numbers = address.split(separator: ".", omittingEmptySubsequences: false)
-            .compactMap { UInt8($0) }
-        return numbers.count == 4 && numbers.map(String.init).joined(separator: ".") == address
-            ? numbers : nil
     }
 
     /// Precomputes the balancer's choices: one per step of a round-robin cycle, or per hash bucket.

@@ -1,3 +1,4 @@
+internal import Base
 internal import CDNS
 
 /// What is told to somebody who asked.

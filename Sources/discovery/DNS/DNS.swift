@@ -2,7 +2,7 @@
 ///
 /// - `Question` is a query, `Answer` a response to send, and `Response` one received from a server.
 /// - `UpstreamReply` and `RelayedAnswer` are what a forwarder makes of a response.
-/// - `DomainName`, `Record` and `IPAddress` are their parts.
+/// - `DomainName` and `Record` are their parts.
 ///
 /// The codec is the C library's (<arpa/nameser.h>): it is already on every machine, checks bounds,
 /// and neither copies nor allocates. Parsing a query and writing three addresses was measured at
@@ -16,6 +16,7 @@
 ///   flag.
 ///
 /// Imports: `CDNS`, `Base`. Never: sockets, clocks, zone data.
+package import Base
 internal import CDNS
 
 /// A name, from the host up to the root, whose labels are in lower case.
@@ -90,29 +91,4 @@ package struct DomainName: Hashable, Sendable {
 
 extension DomainName: CustomStringConvertible {
     package var description: String { labels.joined(separator: ".") + "." }
-}
-
-/// Version 4 or 6.
-package struct IPAddress: Hashable, Sendable, CustomStringConvertible {
-    /// Four or sixteen.
-    package let bytes: [UInt8]
-
-    package init?(_ text: String) {
-        var bytes = [UInt8](repeating: 0, count: 16)
-        let count = unsafe Int(cdns_address(text, &bytes))
-        guard count > 0 else { return nil }
-        self.bytes = Array(bytes[..<count])
-    }
-
-    package init?(bytes: [UInt8]) {
-        guard bytes.count == 4 || bytes.count == 16 else { return nil }
-        self.bytes = bytes
-    }
-
-    package var description: String {
-        var text = [CChar](repeating: 0, count: 46)
-        unsafe cdns_address_text(bytes, Int32(bytes.count), &text)
-        return String(
-            decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
 }

@@ -1,3 +1,5 @@
+package import Base
+
 /// What a record is about, by its number: RFC 1035, 3.2.2, and IANA's list.
 package struct RecordType: RawRepresentable, Hashable, Sendable {
     package let rawValue: UInt16

@@ -1,4 +1,4 @@
-internal import Base
+package import Base
 package import Catalog
 package import DNS
 internal import NetworkModel

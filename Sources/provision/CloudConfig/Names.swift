@@ -1,3 +1,5 @@
+package import Base
+
 /// The syntax of host names, unit names, paths and addresses.
 package enum Names {
     static let networkTypes = ["network", "netdev", "link"]
@@ -84,7 +86,7 @@ package enum Names {
     }
 
     static func isLoopback(_ host: String) -> Bool {
-        host == "localhost" || host == "::1" || octets(ofIPv4: host)?.first == 127
+        host == "localhost" || host == "::1" || IPAddress.octets(ofIPv4: host[...])?.first == 127
     }
 
     /// As `systemd-escape --path` writes it.
@@ -100,31 +102,16 @@ package enum Names {
         }.joined()
     }
 
-    package static func octets(ofIPv4 text: String) -> [UInt8]? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        let octets = parts.compactMap { part in UInt8(part).flatMap { "\($0)" == part ? $0 : nil } }
-        return parts.count == 4 && octets.count == 4 ? octets : nil
-    }
-
-    /// The eight groups, so that two spellings of an address compare equal.
-    package static func groups(ofIPv6 text: String) -> [UInt16]? {
-        guard consists(text, ofAlphanumericsAnd: ":") else { return nil }
-        let halves = text.split(separator: "::", omittingEmptySubsequences: false).map { half in
-            half.isEmpty ? [] : half.split(separator: ":", omittingEmptySubsequences: false)
-        }
-        let groups = halves.map { $0.compactMap { $0.count <= 4 ? UInt16($0, radix: 16) : nil } }
-        guard groups.map(\.count) == halves.map(\.count) else { return nil }
-        let missing = 8 - groups.joined().count
-        if groups.count == 1, missing == 0 { return groups[0] }
-        guard groups.count == 2, missing > 0 else { return nil }
-        return groups[0] + Array(repeating: 0, count: missing) + groups[1]
+    /// Nil for an IPv6 address with a dotted part, which cloud-configs have never accepted.
+    package static func address(_ text: String) -> IPAddress? {
+        IPAddress(text).flatMap { $0.isIPv4 || !text.contains(".") ? $0 : nil }
     }
 
     package static func isAddress(_ text: String) -> Bool {
-        octets(ofIPv4: text) != nil || groups(ofIPv6: text) != nil
+        address(text) != nil
     }
 
     static func isSameAddress(_ left: String, _ right: String) -> Bool {
-        left == right || groups(ofIPv6: left).map { $0 == groups(ofIPv6: right) } == true
+        left == right || address(left).map { $0 == address(right) } == true
     }
 }

@@ -39,8 +39,4 @@ int cdns_put_name(struct cdns_pen *pen, const uint8_t *name, int is_shortened);
 // Forgets all that was written from `count` on.
 void cdns_take_back(struct cdns_pen *pen, size_t count);
 
-// The 4 or 16 bytes of an IP address and their number, or 0 when `text` is none.
-int cdns_address(const char *text, uint8_t bytes[16]);
-void cdns_address_text(const uint8_t *bytes, int count, char text[46]);
-
 #endif

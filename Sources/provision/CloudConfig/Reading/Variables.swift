@@ -1,3 +1,5 @@
+internal import Base
+
 /// The addresses that `$private_ipv4` and its three siblings stand for.
 package struct Variables: Equatable, Sendable {
     package enum Name: String, CaseIterable, Sendable {
@@ -62,8 +64,8 @@ package struct Variables: Equatable, Sendable {
 
     /// RFC 1918, RFC 6598 and RFC 4193.
     private static func isPrivate(_ address: String) -> Bool {
-        if let groups = Names.groups(ofIPv6: address) { return groups[0] >> 9 == 0x7E }
-        guard let octets = Names.octets(ofIPv4: address) else { return false }
+        guard let octets = Names.address(address)?.bytes else { return false }
+        guard octets.count == 4 else { return octets[0] >> 1 == 0x7E }
         switch (octets[0], octets[1]) {
         case (10, _), (172, 16...31), (192, 168), (100, 64...127): return true
         default: return false

@@ -1,30 +1,30 @@
+internal import Base
 internal import CloudConfig
 
-/// An IPv4 or IPv6 address.
-struct IPAddress: Equatable, Sendable {
+/// An address with its platform's spelling, which the generated files keep.
+struct AddressLiteral: Equatable, Sendable {
     let text: String
-    let bits: [Bool]
+    private let value: IPAddress
 
     init?(_ text: String) {
-        let groups = Names.groups(ofIPv6: text)?.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
-        guard let octets = Names.octets(ofIPv4: text) ?? groups else { return nil }
-        self.text = text.lowercased()
-        bits = octets.flatMap { octet in (0..<8).map { (octet << $0) & 0x80 != 0 } }
+        guard let value = Names.address(text) else { return nil }
+        (self.text, self.value) = (text.lowercased(), value)
     }
 
-    var isIPv4: Bool { bits.count == 32 }
-    var isZero: Bool { !bits.contains(true) }
+    var bits: [Bool] { value.bytes.flatMap { octet in (0..<8).map { (octet << $0) & 0x80 != 0 } } }
+    var isIPv4: Bool { value.isIPv4 }
+    var isZero: Bool { value.bytes.allSatisfy { $0 == 0 } }
 }
 
 /// An address with the length of its network's prefix.
 struct IPPrefix: Equatable, Sendable {
-    let address: IPAddress
+    let address: AddressLiteral
     let length: Int
 
     /// `mask` is a length or a netmask. One after a slash in `text` takes precedence.
     init?(_ text: String, mask: String? = nil) {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-        guard let address = IPAddress(String(parts[0])) else { return nil }
+        guard let address = AddressLiteral(String(parts[0])) else { return nil }
         let size = address.bits.count
         let mask = parts.count == 2 ? String(parts[1]) : mask ?? "\(size)"
         guard let length = Int(mask) ?? IPPrefix.length(ofNetmask: mask, size: size),
@@ -34,24 +34,26 @@ struct IPPrefix: Equatable, Sendable {
     }
 
     private static func length(ofNetmask text: String, size: Int) -> Int? {
-        guard let bits = IPAddress(text)?.bits, bits.count == size else { return nil }
+        guard let bits = AddressLiteral(text)?.bits, bits.count == size else { return nil }
         let length = bits.prefix { $0 }.count
         return bits[length...].contains(true) ? nil : length
     }
 
     var text: String { "\(address.text)/\(length)" }
 
-    func contains(_ other: IPAddress) -> Bool {
+    func contains(_ other: AddressLiteral) -> Bool {
         other.isIPv4 == address.isIPv4 && other.bits.starts(with: address.bits.prefix(length))
     }
 }
 
 /// The values of network settings.
 extension Field {
-    func address() throws(Diagnostic) -> IPAddress { try parse("an IP address", IPAddress.init) }
+    func address() throws(Diagnostic) -> AddressLiteral {
+        try parse("an IP address", AddressLiteral.init)
+    }
 
     /// Platforms write an address of zeros for "none".
-    func gateway() throws(Diagnostic) -> IPAddress? {
+    func gateway() throws(Diagnostic) -> AddressLiteral? {
         let address = try parse("an IP address") { IPPrefix($0)?.address }
         return address.isZero ? nil : address
     }

@@ -38,7 +38,7 @@ struct Link: Equatable, Sendable {
 
     var isAddressed: Bool { dhcp4 || dhcp6 || acceptsAdvertisements == true || !addresses.isEmpty }
 
-    func reaches(_ address: IPAddress) -> Bool { addresses.contains { $0.contains(address) } }
+    func reaches(_ address: AddressLiteral) -> Bool { addresses.contains { $0.contains(address) } }
 
     mutating func addGateway(_ field: Field?, metric: Field? = nil) throws(Diagnostic) {
         guard let gateway = try field?.gateway() else { return }
@@ -49,7 +49,7 @@ struct Link: Equatable, Sendable {
 struct Route: Equatable, Sendable {
     /// Nil for the default route.
     var destination: IPPrefix?
-    var gateway: IPAddress?
+    var gateway: AddressLiteral?
     var metric: Int?
     /// Further lines for [Route].
     var options: [String] = []
@@ -80,7 +80,7 @@ struct Resolver: Equatable, Sendable {
     mutating func read(_ field: Field, servers serverKey: String, domains domainKey: String? = nil)
         throws(Diagnostic)
     {
-        servers += try field.words(serverKey, "an IP address") { IPAddress($0)?.text }
+        servers += try field.words(serverKey, "an IP address") { AddressLiteral($0)?.text }
         if let domainKey {
             domains += try field.words(domainKey, "a domain name") {
                 Names.consists($0, ofAlphanumericsAnd: "-_.~") ? $0 : nil

@@ -97,7 +97,7 @@ struct NetworkOption {
         case .prefix: return try field.prefix().text
         case .hostName: return try field.parse("a host name") { Names.isHostName($0) ? $0 : nil }
         case .addresses:
-            return try parent.words(field.key, "an IP address") { IPAddress($0)?.text }
+            return try parent.words(field.key, "an IP address") { AddressLiteral($0)?.text }
                 .joined(separator: " ")
         case .time(let unit):
             return try field.parse("a time, such as 100 or 100ms") { text -> String? in
