@@ -612,6 +612,7 @@ let package = Package(
             "NetworkTests",
             [
                 "HostNetwork", "NetworkAllocation", "NetworkModel", "ClusterModel", "Problems",
+                "Balance",
                 "Catalog", "Names", "DNS", "ServiceRegistration", "UnitFiles", "Wire", "Base",
             ]),
         tests(

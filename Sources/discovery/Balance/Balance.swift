@@ -5,7 +5,7 @@
 /// - `Balancer`: the backends with their connection counts and recent failures, and the choice.
 /// - `RouteFailures`: the services to which most connections fail.
 /// - `ProxyHeader`: the PROXY protocol header, which passes the client's address to an instance.
-/// - `KernelRoute`, `Ruleset`: routes that nftables forwards, and the commands that install them.
+/// - `KernelRoute`: a route that nftables can forward without the proxy.
 ///
 /// Invariants:
 /// - Time is an argument. The same history gives the same choices.

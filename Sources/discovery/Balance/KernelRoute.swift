@@ -14,10 +14,10 @@ package struct KernelRoute: Equatable, Sendable {
 
     let address: String
     let port: UInt16
-    let transport: Frontend.Transport
+    package let transport: Frontend.Transport
     let distribution: Distribution
     /// The backend of each slot.
-    let slots: [Endpoint]
+    package let slots: [Endpoint]
 
     /// Nil if the route needs the proxy: it has an option that nftables cannot implement, an
     /// address outside 127.0.0.0/8, no backends or too many, or a backend that is not IPv4.
@@ -62,12 +62,12 @@ package struct KernelRoute: Equatable, Sendable {
     }
 
     /// The route's unique key in the nftables map.
-    var key: String { "\(address) . \(transport.rawValue) . \(port)" }
+    package var key: String { "\(address) . \(transport.rawValue) . \(port)" }
 
-    var chain: String { "to-\(address)-\(port)-\(transport.rawValue)" }
+    package var chain: String { "to-\(address)-\(port)-\(transport.rawValue)" }
 
     /// The DNAT rule.
-    var rule: String {
+    package var rule: String {
         let match = "meta l4proto \(transport.rawValue) dnat to"
         guard Set(slots.map { "\($0.address):\($0.port)" }).count > 1 else {
             return "\(match) \(slots[0].address):\(slots[0].port)"

@@ -3,14 +3,15 @@
 /// - `HostNetwork` combines the settings, the cluster's records and what the shell observes.
 /// - `WireGuardLink` is the configuration of WireGuard and podman; `PeerMonitor` probes the peers.
 /// - `PodmanNetworks` decides what podman's network files hold.
-/// - `ServiceForwarding` and `Firewall` each produce a `RuleTable`, which yields the commands for nftables.
+/// - `ServiceForwarding`, `Firewall` and `KernelRouteRules` each produce a `RuleTable`, which yields the
+///   commands for nftables.
 /// - `DatagramRoutes` says which UDP flows the kernel must forget.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///
 /// Invariants:
 /// - All forwarding is done by the kernel, and goes on without this daemon.
 /// - Missing records never take a working tunnel down. Only the settings do.
-/// - No table but the two of `ContainerNetwork` is changed.
+/// - No table but the two of `ContainerNetwork` and that of kernel routes is changed.
 ///
 /// Imports: `Catalog`, `Balance`, `NetworkModel`, `UnitFiles`, `Wire`, `Base`. Never: sockets, files,
 /// clocks, the store.

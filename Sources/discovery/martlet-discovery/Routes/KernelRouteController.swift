@@ -1,6 +1,7 @@
 import Balance
 import Daemon
 import EventLoop
+import HostNetwork
 import Proxy
 
 /// Programs nftables to forward local connections for the routes that need no proxy. The proxy
@@ -19,7 +20,7 @@ final class KernelRouteController {
     private let loop: Loop
     private let log: Log
     private let filter: PacketFilter
-    private var ruleset = Ruleset()
+    private var ruleset = KernelRouteRules()
     private var state = State.waiting
     private var hasFailed = false
     private var hasLogged = false
@@ -38,9 +39,9 @@ final class KernelRouteController {
 
     /// Called once the catalog is loaded.
     func start() {
-        filter.run(Ruleset.question) { [weak self] complaint in
+        filter.run(KernelRouteRules.ownershipTest) { [weak self] complaint in
             guard let self, case .waiting = state else { return }
-            ruleset.isOpener = complaint == nil || PacketFilter.letsLoopbackPass == false
+            ruleset.ownsRouteLocalnet = complaint == nil || PacketFilter.letsLoopbackPass == false
             state = .idle
             push()
         }
@@ -48,7 +49,7 @@ final class KernelRouteController {
 
     private func push() {
         guard case .idle = state else { return }
-        guard let commands = ruleset.next() else { return flushStaleFlows() }
+        guard let commands = ruleset.takeCommands() else { return flushStaleFlows() }
         state = .busy
         filter.run(commands) { [weak self] in self?.applied($0) }
     }
@@ -60,7 +61,7 @@ final class KernelRouteController {
             // Another program may have flushed the tables: retry once with the complete ruleset.
             guard !hasFailed else { return fallBackToProxy(complaint) }
             hasFailed = true
-            ruleset.isLost()
+            ruleset.forgetInstalled()
         } else {
             hasFailed = false
             guard PacketFilter.letLoopbackPass(true) else {
@@ -88,7 +89,9 @@ final class KernelRouteController {
 
     private func removeRules() {
         state = .over
-        filter.end(Ruleset.end, isOpener: ruleset.isOpener, or: Ruleset.question)
+        filter.end(
+            KernelRouteRules.removal, isOpener: ruleset.ownsRouteLocalnet,
+            or: KernelRouteRules.ownershipTest)
     }
 
     /// On a restart the rules stay in place, so that established connections survive.

@@ -1,8 +1,9 @@
 import Balance
 import Base
+import HostNetwork
 import Testing
 
-@Suite struct RulesetTests {
+@Suite struct KernelRouteRulesTests {
     static func backend(_ address: String, weight: Int = 100, priority: UInt32 = 0) -> Backend {
         Backend(address: address, port: 80, weight: weight, priority: priority)
     }
@@ -13,15 +14,14 @@ import Testing
         KernelRoute(try Frontend(of: "web", terms), backends, zone: nil)
     }
 
-    /// The lines that follow the table's own.
-    static func words(_ ruleset: inout Ruleset) -> [String] {
-        let lines = (ruleset.next() ?? "").split(separator: "\n").map(String.init)
-        let frame = lines.lastIndex { $0.hasSuffix("masquerade") }
-        return Array(lines[(frame.map { $0 + 1 } ?? 0)...])
+    /// The commands, without those for the table itself and its base chains.
+    static func words(_ ruleset: inout KernelRouteRules) -> [String] {
+        let lines = (ruleset.takeCommands() ?? "").split(separator: "\n").map(String.init)
+        return lines.filter { $0.contains(" to-") || $0.contains(" element ") }
     }
 
     @Test func aRouteIsAddedChangedAndTakenAway() throws {
-        var ruleset = Ruleset()
+        var ruleset = KernelRouteRules()
         ruleset.set("a", try Self.shortcut("8080"), present: [])
         #expect(
             Self.words(&ruleset) == [
@@ -29,7 +29,7 @@ import Testing
                 "add rule ip martlet to-127.0.0.1-8080-tcp meta l4proto tcp dnat to 10.0.0.1:80",
                 "add element ip martlet routes { 127.0.0.1 . tcp . 8080 : goto to-127.0.0.1-8080-tcp }",
             ])
-        #expect(ruleset.next() == nil)
+        #expect(ruleset.takeCommands() == nil)
         let two = [Self.backend("10.0.0.1"), Self.backend("10.0.0.2", weight: 50)]
         ruleset.set("a", try Self.shortcut("8080", two), present: [])
         #expect(
@@ -47,17 +47,18 @@ import Testing
             ])
     }
 
-    @Test func whatWasLostIsSaidAnew() throws {
-        var ruleset = Ruleset()
+    @Test func aLostTableIsReplacedWhole() throws {
+        var ruleset = KernelRouteRules()
         ruleset.set("a", try Self.shortcut("8080"), present: [])
-        let first = ruleset.next()
-        ruleset.isLost()
-        #expect(first?.hasPrefix(Ruleset.end) == true && ruleset.next() == first)
+        let first = ruleset.takeCommands()
+        ruleset.forgetInstalled()
+        #expect(
+            first?.hasPrefix(KernelRouteRules.removal) == true && ruleset.takeCommands() == first)
     }
 
     @Test func callersStayWithTheirInstance() throws {
         let all = (1...3).map { Self.backend("10.0.0.\($0)") }
-        var ruleset = Ruleset()
+        var ruleset = KernelRouteRules()
         ruleset.set(
             "a", try Self.shortcut("53,transport=udp,policy=consistent-hash", all), present: [])
         let rule = Self.words(&ruleset)[1]
@@ -67,7 +68,7 @@ import Testing
 
     @Test func datagramsAreForgottenWhenTheirInstanceIsGone() throws {
         let both = [Self.backend("10.0.0.1"), Self.backend("10.0.0.2")]
-        var ruleset = Ruleset()
+        var ruleset = KernelRouteRules()
         ruleset.set("a", try Self.shortcut("53,transport=udp", both), present: both)
         #expect(ruleset.takeGone().isEmpty)
         // The first goes, and serves whom it has until it is gone.
@@ -84,7 +85,7 @@ import Testing
 
     @Test func theLowestPriorityTakesAll() throws {
         let both = [Self.backend("10.0.0.1", priority: 1), Self.backend("10.0.0.2")]
-        var ruleset = Ruleset()
+        var ruleset = KernelRouteRules()
         ruleset.set("a", try Self.shortcut("8080", both), present: [])
         #expect(Self.words(&ruleset)[1].hasSuffix("dnat to 10.0.0.2:80"))
     }
@@ -111,7 +112,7 @@ import Testing
             #expect(try Self.shortcut("8080", [Self.backend(address)]) == nil)
         }
         #expect(try Self.shortcut("8080", []) == nil)
-        let many = (0...Limits.slots).map { Self.backend("10.0.\($0 / 256).\($0 % 256)") }
+        let many = (0...Balance::Limits.slots).map { Self.backend("10.0.\($0 / 256).\($0 % 256)") }
         #expect(try Self.shortcut("8080", many) == nil)
         #expect(try Self.shortcut("8080", Array(many.dropLast())) != nil)
     }
