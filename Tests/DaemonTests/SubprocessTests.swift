@@ -25,6 +25,32 @@ struct SubprocessTests {
         }
     }
 
+    @Test func aGracePeriodSendsSIGTERMBeforeSIGKILL() throws {
+        try withLoop { loop in
+            // The program reports SIGTERM, but does not exit.
+            let script = "trap 'echo term' TERM; while :; do read line; done"
+            let program = Child.Program("sh", ["-c", script], input: .piped, output: .piped)
+            var (output, done) = ([UInt8](), Subprocess?.none)
+            _ = Subprocess.start(
+                program, timeout: .milliseconds(500), gracePeriod: .milliseconds(500), on: loop,
+                onOutput: { output += $0 }, then: { done = $0 })
+            _ = loop.run(for: .seconds(60)) { done != nil }
+            #expect(
+                done?.hasTimedOut == true && done?.output == "" && output == Array("term\n".utf8))
+        }
+    }
+
+    @Test func aCancelledRunReportsNothing() throws {
+        try withLoop { loop in
+            var reports = 0
+            for program in [Child.Program("sleep", ["600"]), Child.Program("/no/such/program")] {
+                Subprocess.start(program, timeout: nil, on: loop, then: { _ in reports += 1 })
+                    .cancel()
+            }
+            #expect(Subprocess(["true"], on: loop).status == 0 && reports == 0)
+        }
+    }
+
     @Test func aForegroundProgramHasOurEnvironmentAndAShellsExitCode() {
         let done = Subprocess.foreground(["sh", "-c", "echo \"$PATH\"; exit 3"], output: .piped)
         #expect(done.exitCode == 3 && done.output == String(cString: getenv("PATH")) + "\n")

@@ -21,7 +21,7 @@ package final class FileUpdater {
     private var isClosed = false
     private var source: TemplateDataSource?
     private var followsServices = false
-    private var runningCommand: ShellCommand?
+    private var runningCommand: Subprocess.Run?
     /// The last error logged, to avoid repeating it.
     private var lastError: String?
 
@@ -183,10 +183,29 @@ package final class FileUpdater {
 
     // MARK: Commands
 
+    /// `then` receives nil on success, and otherwise the reason for the failure.
+    private func run(shell command: String, then: @escaping (String?) -> Void) {
+        var program = Child.Program("/bin/sh", ["-c", command])
+        program.leads = true
+        let timeout = resource.timeout
+        runningCommand = Subprocess.start(
+            program, timeout: timeout, gracePeriod: Limits.killAfter, on: client.loop,
+            then: { then(Self.failure(of: $0, timeout)) })
+    }
+
+    private static func failure(of done: Subprocess, _ timeout: Instant.Span) -> String? {
+        switch done.exit {
+        case .status(0)?: nil
+        case .status(let code)?: "exited with code \(code)"
+        case .signal(let number)?: "killed by signal \(number)"
+        case nil where done.hasTimedOut: "timed out after \(timeout.nanoseconds / 1_000_000) ms"
+        case nil: done.errors
+        }
+    }
+
     private func check(_ command: String?) {
         guard let check = resource.check, let command else { return replace() }
-        runningCommand = ShellCommand(on: client.loop, command, timeout: resource.timeout) {
-            [weak self] why in
+        run(shell: command) { [weak self] why in
             guard let self else { return }
             guard let why else { return replace() }
             targetFile.removeTemporary()
@@ -211,8 +230,7 @@ package final class FileUpdater {
 
     private func reload() {
         guard let reload = resource.reload else { return ended() }
-        runningCommand = ShellCommand(on: client.loop, reload, timeout: resource.timeout) {
-            [weak self] why in
+        run(shell: reload) { [weak self] why in
             guard let self else { return }
             guard let why else {
                 targetFile.clearReloadPending()

@@ -48,7 +48,7 @@ package struct Subprocess {
             words[0], Array(words.dropFirst()), environment: environment,
             input: input == nil ? .nothing : .piped, output: .piped,
             errors: .piped)
-        let child = start(program, timeout: timeout, on: loop, then: then)
+        let child = start(program, timeout: timeout, on: loop, then: then).child
         child?.input?.send { $0 += input ?? [] }
         child?.input?.finish()
     }
@@ -79,7 +79,7 @@ package struct Subprocess {
         let program = Child.Program(
             words[0], Array(words.dropFirst()), input: .ours, output: output, errors: errors)
         var result: Subprocess?
-        let child = start(program, timeout: nil, on: loop) { result = $0 }
+        let child = start(program, timeout: nil, on: loop, then: { result = $0 }).child
         if let child, let everySecond {
             Timer(on: loop) { _ in everySecond(child) }.start(every: .seconds(1))
         }
@@ -89,20 +89,27 @@ package struct Subprocess {
         return result!
     }
 
-    /// Returns nil if the program could not start; `then` is called in either case.
-    private static func start(
-        _ program: Child.Program, timeout: Instant.Span?, on loop: Loop,
+    /// Starts a program as it is described. `then` is called once, in a later turn, also if the program
+    /// could not start, unless the run is cancelled.
+    ///
+    /// - Parameters:
+    ///   - gracePeriod: after the timeout the program gets SIGTERM, and SIGKILL only this much later.
+    ///   - onOutput: receives piped output as it arrives, which is then not kept. `onErrors` does the
+    ///     same for standard error.
+    package static func start(
+        _ program: Child.Program, timeout: Instant.Span?, gracePeriod: Instant.Span? = nil,
+        on loop: Loop,
+        onOutput: (([UInt8]) -> Void)? = nil, onErrors: (([UInt8]) -> Void)? = nil,
         then: @escaping (Subprocess) -> Void
-    ) -> Child? {
-        let run = Run(program.path, timeout, then)
+    ) -> Run {
+        let run = Run(program.path, timeout, gracePeriod, then)
         do throws(LoopFailure) {
             let child = try Child.start(on: loop, program) { run.exited($0) }
-            run.watch(child)
-            return child
+            run.watch(child, onOutput, onErrors)
         } catch {
-            loop.nextTurn { then(Subprocess(errors: error.description)) }
-            return nil
+            loop.nextTurn { run.report(Subprocess(errors: error.description)) }
         }
+        return run
     }
 
     /// Without NOTIFY_SOCKET and the caller's locale. In a sandbox that hides PID 1, systemctl needs
@@ -115,40 +122,62 @@ package struct Subprocess {
     }
 
     /// A running program. It is finished when it has exited and closed its output, or has timed out.
-    private final class Run {
+    package final class Run {
+        /// Nil if the program could not start.
+        fileprivate private(set) var child: Child?
         private let name: String
         private let timeout: Instant.Span?
+        private let gracePeriod: Instant.Span?
         private var then: ((Subprocess) -> Void)?
         private var result = Subprocess(errors: "")
         private var captures: [Capture] = []
         private var timer: Timer?
 
-        init(_ name: String, _ timeout: Instant.Span?, _ then: @escaping (Subprocess) -> Void) {
-            self.name = name
-            self.timeout = timeout
+        fileprivate init(
+            _ name: String, _ timeout: Instant.Span?, _ gracePeriod: Instant.Span?,
+            _ then: @escaping (Subprocess) -> Void
+        ) {
+            (self.name, self.timeout, self.gracePeriod) = (name, timeout, gracePeriod)
             self.then = then
         }
 
-        func watch(_ child: Child) {
-            captures = [child.output, child.errors].map {
-                Capture($0) { [weak self] in self?.finishIfDone() }
+        /// Sends SIGTERM if the program still runs, and ends all callbacks.
+        package func cancel() {
+            then = nil
+            timer?.close()
+            child?.kill(SIGTERM)
+            for capture in captures { _ = capture.finish() }
+        }
+
+        fileprivate func watch(
+            _ child: Child, _ onOutput: (([UInt8]) -> Void)?, _ onErrors: (([UInt8]) -> Void)?
+        ) {
+            self.child = child
+            captures = [(child.output, onOutput), (child.errors, onErrors)].map { stream, onRead in
+                Capture(stream, onRead: onRead) { [weak self] in self?.finishIfDone() }
             }
-            timer = Timer(on: child.loop) { _ in
-                self.result.hasTimedOut = true
-                if self.result.exit == nil { child.kill(SIGKILL) }
-                self.finishIfDone()
-            }
+            timer = Timer(on: child.loop) { _ in self.timedOut() }
             if let timeout { timer?.start(after: timeout) }
         }
 
-        func exited(_ exit: Child.Exit) {
+        private func timedOut() {
+            let grace = result.hasTimedOut ? nil : gracePeriod
+            result.hasTimedOut = true
+            if result.exit == nil { child?.kill(grace == nil ? SIGKILL : SIGTERM) }
+            if let grace { timer?.start(after: grace) }
+            finishIfDone()
+        }
+
+        fileprivate func exited(_ exit: Child.Exit) {
             result.exit = exit
             finishIfDone()
         }
 
+        fileprivate func report(_ result: Subprocess) { then.take()?(result) }
+
         private func finishIfDone() {
             guard result.exit != nil, result.hasTimedOut || captures.allSatisfy(\.hasEnded),
-                let then = then.take()
+                then != nil
             else { return }
             timer?.close()
             result.output = captures[0].finish()
@@ -161,22 +190,26 @@ package struct Subprocess {
             if result.errors.isEmpty, result.status != 0 {
                 result.errors = "'\(name)' failed without a message"
             }
-            then(result)
+            report(result)
         }
     }
 }
 
-/// Collects what a child writes to one pipe.
+/// Collects what a child writes to one pipe, or passes it on.
 private final class Capture {
     private let stream: Stream?
     private var bytes: [UInt8] = []
     private(set) var hasEnded = false
 
-    init(_ stream: Stream?, onEnd: @escaping () -> Void) {
+    init(_ stream: Stream?, onRead: (([UInt8]) -> Void)?, onEnd: @escaping () -> Void) {
         self.stream = stream
         hasEnded = stream == nil
         stream?.onRead = { [weak self] piece in
-            if let self, bytes.count < Limits.commandOutput { bytes += piece.array }
+            if let onRead {
+                onRead(piece.array)
+            } else if let self, bytes.count < Limits.commandOutput {
+                bytes += piece.array
+            }
             return piece.count
         }
         stream?.onEnd = { [weak self] _ in

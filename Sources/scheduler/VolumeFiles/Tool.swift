@@ -4,6 +4,9 @@ internal import EventLoop
 @unsafe @preconcurrency internal import Glibc
 
 /// A running program whose input and output are streams with blocking calls.
+///
+/// It is not a `Subprocess`, which needs an event loop and has sockets for streams: these programs
+/// are joined to files and pipes by descriptor, in code that blocks.
 final class Tool {
     /// Our ends of the pipes that stand in for streams which the caller has not given.
     private(set) var input: FileDescriptor?

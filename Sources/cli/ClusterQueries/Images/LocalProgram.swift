@@ -1,9 +1,10 @@
 internal import Base
 internal import CommandBase
+internal import Daemon
 internal import EventLoop
-internal import Glibc
 
-/// Runs a program of the workstation with the user's environment, while the loop keeps running.
+/// A `Subprocess` as part of a command: it has the user's environment, ends on Ctrl-C, and fails with
+/// a `CommandError`.
 struct LocalProgram {
     private let words: [String]
     private let session: CommandContext
@@ -31,42 +32,26 @@ struct LocalProgram {
             words[0], Array(words.dropFirst()),
             environment: session.environment(adding: environment),
             output: .piped, errors: .piped)
-        var (exit, failure) = (Child.Exit?.none, CommandError?.none)
-        let child: Child
-        do { child = try Child.start(on: session.loop, program) { exit = $0 } } catch {
-            throw .failed(error.description)
-        }
+        var (done, failure, errors) = (Subprocess?.none, CommandError?.none, [UInt8]())
+        let run = Subprocess.start(
+            program, timeout: nil, on: session.loop,
+            onOutput: { bytes in
+                do throws(CommandError) { try onOutput(bytes) } catch { failure = failure ?? error }
+            },
+            onErrors: {
+                onErrors($0)
+                errors = Array((errors + $0).suffix(LocalProgram.errorBytes))
+            }, then: { done = $0 })
         let interrupt = Interrupt(session)
         defer { interrupt.close() }
-        var (errors, open) = ([UInt8](), 2)
-        let onEnd = { open -= 1 }
-        follow(child.errors, onEnd: onEnd) {
-            onErrors($0)
-            errors = Array((errors + $0).suffix(LocalProgram.errorBytes))
+        _ = session.loop.run(for: CommandBase.Limits.maximumTimeout) {
+            done != nil || failure != nil || interrupt.came
         }
-        follow(child.output, onEnd: onEnd) { bytes in
-            do throws(CommandError) { try onOutput(bytes) } catch { failure = failure ?? error }
-        }
-        let isOver = session.loop.run(for: CommandBase.Limits.maximumTimeout) {
-            (exit != nil && open == 0) || failure != nil || interrupt.came
-        }
-        child.kill(SIGTERM)
-        for stream in [child.output, child.errors] { stream?.close() }
+        run.cancel()
         if interrupt.came { throw CommandError(.exited(128 + interrupt.number), "interrupted") }
         if let failure { throw failure }
-        guard isOver, exit == .status(0) else { throw .failed(reason(errors)) }
-    }
-
-    private func follow(
-        _ stream: EventLoop.Stream?, onEnd: @escaping () -> Void,
-        onRead: @escaping ([UInt8]) -> Void
-    ) {
-        stream?.onRead = { piece in
-            onRead(piece.array)
-            return piece.count
-        }
-        stream?.onEnd = { _ in onEnd() }
-        stream?.resumeReading()
+        if let done, done.exit == nil { throw .failed(done.errors) }
+        guard done?.status == 0 else { throw .failed(reason(errors)) }
     }
 
     private func reason(_ errors: [UInt8]) -> String {
