@@ -196,6 +196,17 @@ import Testing
     }
 
     @Test(arguments: [
+        ("var a: Int { 1 }", 1), ("static var a: [Int] {\n        let b = 1\n    }", 1),
+        ("var a:\n        Int\n    {\n        1\n    }", 1), ("subscript(a: Int) -> Int { a }", 1),
+        ("var a: Int\n    var b = { 1 }", 0),
+        ("private(set) var a: Int {\n        didSet {}\n    }", 0),
+    ])
+    func computedPropertiesCountAsMethods(_ member: String, _ count: Int) {
+        let files = [file("Sources/base/A/A.swift", "struct A {\n    \(member)\n}")]
+        #expect(MethodCountRule.counts(files)["A", default: 0] == count)
+    }
+
+    @Test(arguments: [
         ("let patience = 1", 1), ("var routeWishes: Int", 1), ("class HTTPDesk {}", 1),
         ("func f(seat_id: Int, LeaseBook: Int)", 2), ("let a = b.patienceMs", 0),
         ("let includesKeys = refuseAttempts()", 0), (#"key("wishes/") // a wish"#, 0),
