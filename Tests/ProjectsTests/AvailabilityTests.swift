@@ -129,7 +129,7 @@ private typealias T = TestCluster
         }
         try cluster.deploy([web(1)])
         for count in [3, 2, 1] {
-            #expect(try cluster.up([web(count)]).entries.map(\.action) == ["scale"])
+            #expect(try cluster.up([web(count)]).entries.map(\.action?.rawValue) == ["scale"])
             #expect(cluster.settle() == .succeeded)
         }
     }
@@ -149,7 +149,9 @@ private typealias T = TestCluster
             Conflicts=web@*.service
             """
         try cluster.deploy([T.service("web", count: 1, "HostName=web")])
-        #expect(try cluster.up([T.service("web", count: count, new)]).entries[0].action == action)
+        #expect(
+            try cluster.up([T.service("web", count: count, new)]).entries[0].action?.rawValue
+                == action)
     }
 }
 

@@ -80,14 +80,14 @@ import Wire
         try cluster.deploy(release(1))
         #expect(try cluster.up(release(1)) { $0.named = ["web"] }.writes.isEmpty)
         let plan = try cluster.up(release(1)) { $0.named = ["migrate"] }
-        #expect(plan.entries.map(\.action) == ["restart", nil])
+        #expect(plan.entries.map(\.action?.rawValue) == ["restart", nil])
     }
 
     @Test(arguments: [("yes", nil), ("no", "update")] as [(String, String?)])
     mutating func statingWhatHoldsAlreadyRestartsNothing(overlap: String, action: String?) throws {
         try cluster.deploy([T.service("web", count: 1)])
         let plan = try cluster.up([T.service("web", count: 1, "[X-Lifecycle]\nOverlap=\(overlap)")])
-        #expect(plan.entries.map(\.action) == [action])
+        #expect(plan.entries.map(\.action?.rawValue) == [action])
     }
 
     @Test mutating func aRollbackWaitsForAServiceThatWasOnlyOnItsWay() throws {

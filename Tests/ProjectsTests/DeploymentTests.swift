@@ -194,7 +194,7 @@ private let job = "[X-Martlet]\nJob=yes"
         var cluster = T()
         try cluster.deploy(shop)
         let more = [shop[0], T.service("web", after: ["db": .serviceHealthy], count: 5)]
-        #expect(try cluster.up(more).entries.map(\.action) == [nil, "scale"])
+        #expect(try cluster.up(more).entries.map(\.action?.rawValue) == [nil, "scale"])
         #expect(cluster.settle() == .succeeded)
         let web = cluster.view.desiredStates["shop:web@.service"]
         #expect(web?.text == shop[1].text && web?.count == 5)
@@ -206,7 +206,7 @@ private let job = "[X-Martlet]\nJob=yes"
         let web = T.service("web", after: ["db": .serviceHealthy], restartsWith: ["db"])
         try cluster.deploy([shop[0], web])
         #expect(
-            try cluster.up([T.service("db", "ok 2"), web]).entries.map(\.action) == [
+            try cluster.up([T.service("db", "ok 2"), web]).entries.map(\.action?.rawValue) == [
                 "update", "restart",
             ])
         #expect(cluster.settle() == .succeeded)

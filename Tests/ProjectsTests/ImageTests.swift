@@ -233,7 +233,7 @@ import Wire
         cluster.put(SystemKeys.key(image.pinKey), Array(Self.digest(1).utf8))
         let more = "Label=com.docker.compose.service=seed\nSysctl=a=1\n\(job)"
         let new = service("seed", Self.image(number), command, more: more)
-        #expect(try cluster.up([new]).entries.map(\.action) == [action])
+        #expect(try cluster.up([new]).entries.map(\.action?.rawValue) == [action])
         cluster.settle()
         #expect(try cluster.up([new]) { $0.named = ["seed"] }.entries[0].wanted?.text == new.text)
     }

@@ -22,14 +22,16 @@ import Wire
         let services = web("Volume=shop.a:/a" + section)
         #expect(try cluster.up(services).writes.isEmpty)
         let plan = try cluster.up(services) { $0.edited = ["web"] }
-        #expect(plan.entries.map(\.action) == ["restart"])
+        #expect(plan.entries.map(\.action?.rawValue) == ["restart"])
     }
 
     @Test(arguments: [false, true])
     mutating func anEarlierReleaseObjectsOnlyToANewMount(isNew: Bool) throws {
         try cluster.deploy(web(isNew ? "" : files))
         let plan = try cluster.up(web(files + section))
-        #expect(plan.entries.map(\.action) == ["update"] && (plan.unkeptWrites != nil) == isNew)
+        #expect(
+            plan.entries.map(\.action?.rawValue) == ["update"]
+                && (plan.unkeptWrites != nil) == isNew)
     }
 
     @Test(arguments: ["", "Mount=type=image,source=localhost/martlet-files/a,destination=/a"])

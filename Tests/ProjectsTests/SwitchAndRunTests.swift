@@ -53,7 +53,7 @@ import Wire
     @Test func upStartsWhatIsStopped() throws {
         var cluster = try deployed()
         _ = try perform(.stop, ["db"], in: &cluster)
-        #expect(try cluster.up(services).entries.map(\.action) == ["start", nil, nil])
+        #expect(try cluster.up(services).entries.map(\.action?.rawValue) == ["start", nil, nil])
         #expect(cluster.settle() == .succeeded)
     }
 

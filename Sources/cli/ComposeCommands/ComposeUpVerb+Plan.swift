@@ -19,7 +19,7 @@ extension ComposeUpVerb {
                     + (dryRun ? ", unless the image has a VOLUME" : "")
                     + "; give a volume to any service that keeps data")
         }
-        let added = plan.entries.filter { $0.action == "add" }.map(\.service.name)
+        let added = plan.entries.filter { $0.action == .add }.map(\.service.name)
         if case let names = project.servicesWithoutRestart.filter(added.contains), !names.isEmpty {
             session.note(
                 "unlike in Docker, a service without 'restart' starts again after a failure: "
@@ -44,11 +44,13 @@ extension ComposeUpVerb {
             let name = entry.service.name
             if let other = changed.first(where: { $0.service.name == name && $0.name != entry.name }
             ) {
-                guard entry.action != "remove" else { continue }
+                guard entry.action != .remove else { continue }
                 let unit = "the unit \(other.name) becomes \(entry.name)"
                 table.add([name, "replace", ([unit] + entry.details).joined(separator: ", ")])
             } else {
-                table.add([name, entry.action ?? "", entry.details.joined(separator: ", ")])
+                table.add([
+                    name, entry.action?.rawValue ?? "", entry.details.joined(separator: ", "),
+                ])
             }
         }
         return changed.isEmpty ? "nothing to change" : table.text
@@ -59,7 +61,8 @@ extension ComposeUpVerb {
             entry.action.map {
                 Rendering.object([
                     ("service", .string(entry.service.name)), ("unit", .string(entry.service.unit)),
-                    ("action", .string($0)), ("changes", .array(entry.changes.map(JSON.string))),
+                    ("action", .string($0.rawValue)),
+                    ("changes", .array(entry.changes.map(JSON.string))),
                     ("image", entry.imageChange.map { .string($0.new) } ?? .null),
                     ("previous_image", entry.imageChange?.old.map(JSON.string) ?? .null),
                 ])

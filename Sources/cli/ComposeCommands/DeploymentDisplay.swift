@@ -25,7 +25,7 @@ final class DeploymentDisplay {
 
     private var awaited: DeploymentProgress.Line? {
         let unfinished = lines.filter { !$0.isDone }
-        return unfinished.first { $0.state != "waiting" } ?? unfinished.first
+        return unfinished.first { $0.state != .waiting } ?? unfinished.first
     }
 
     func show(_ progress: DeploymentProgress) {
@@ -38,7 +38,7 @@ final class DeploymentDisplay {
         guard !session.terminal.canRedraw else { return draw() }
         for line in lines
         where (line.isDone || line.isFailing)
-            && printed.insert([line.service, line.state]).inserted
+            && printed.insert([line.service, line.state.rawValue]).inserted
         {
             print(line.text)
         }
@@ -48,7 +48,7 @@ final class DeploymentDisplay {
         if session.terminal.canRedraw, !lines.isEmpty { return draw() }
         guard session.loop.now.since(lastLine) >= DeploymentDisplay.silence else { return }
         print(open ?? "waiting for the leading scheduler")
-        if let slow = awaited, slow.state == "starting", printed.insert(["logs"]).inserted {
+        if let slow = awaited, slow.state == .starting, printed.insert(["logs"]).inserted {
             print("for its output, run 'martlet compose logs \(slow.service)'")
         }
     }
@@ -72,7 +72,7 @@ final class DeploymentDisplay {
     private func row(_ line: DeploymentProgress.Line) -> String {
         let width = lines.map(\.service.count).max() ?? 0
         return line.service + String(repeating: " ", count: width - line.service.count + 2)
-            + line.state + (line.detail.isEmpty ? "" : " (\(line.detail))")
+            + line.state.rawValue + (line.detail.isEmpty ? "" : " (\(line.detail))")
     }
 
     private func print(_ text: String) {

@@ -11,7 +11,7 @@ extension DeploymentPlan {
     /// The new services that keep nothing. Docker would keep their containers' files over a restart.
     package var addedWithoutVolumes: [String] {
         entries.filter { entry in
-            guard entry.action == "add", let text = entry.wanted?.text else { return false }
+            guard entry.action == .add, let text = entry.wanted?.text else { return false }
             let spec = UnitSpec(text, of: entry.name)
             return spec.volumes.isEmpty && spec.latentVolumes.isEmpty && !spec.isJob
         }.map(\.service.name)

@@ -8,6 +8,9 @@ package import Wire
 
 /// The changes that bring a project to its request, and the writes that have the leader make them.
 package struct DeploymentPlan {
+    /// What a deployment does to a unit. The CLI prints the raw values, also in JSON.
+    package enum Action: String, Sendable { case add, update, scale, start, restart, remove }
+
     package struct Entry {
         package fileprivate(set) var service: ProjectService
         package let name: UnitName
@@ -18,7 +21,7 @@ package struct DeploymentPlan {
 
         /// For an update, the settings that differ, such as "Image". Their values may be secret.
         package var changes: [String] {
-            guard let stored, let wanted, action == "update" || action == "scale" else { return [] }
+            guard let stored, let wanted, action == .update || action == .scale else { return [] }
             let counts = [stored, wanted].map {
                 $0.applied(to: nil).instanceCount(UnitSpec($0.text, of: name)) ?? 1
             }
@@ -34,16 +37,16 @@ package struct DeploymentPlan {
             }.mapValues { $0.map { "\($0.section) \($0.value)" } }
         }
 
-        /// Such as "update"; nil if the unit stays as it is.
-        package var action: String? {
+        /// Nil if the unit stays as it is.
+        package var action: Action? {
             guard service.change != .ignore, wanted != stored else { return nil }
-            guard let wanted else { return "remove" }
-            guard let stored else { return "add" }
-            if wanted.text != stored.text { return "update" }
-            if wanted.isSame(as: stored) { return "restart" }
+            guard let wanted else { return .remove }
+            guard let stored else { return .add }
+            if wanted.text != stored.text { return .update }
+            if wanted.isSame(as: stored) { return .restart }
             let spec = UnitSpec(stored.text, of: name)
             let wasStopped = stored.target != UnitTarget.launched.rawValue
-            return wasStopped && wanted.count == stored.count && spec.count != 0 ? "start" : "scale"
+            return wasStopped && wanted.count == stored.count && spec.count != 0 ? .start : .scale
         }
     }
 
@@ -213,7 +216,7 @@ package struct DeploymentPlan {
     }
 
     private mutating func restartDependents(_ request: DeploymentRequest) {
-        let updated = Set(entries.filter { $0.action == "update" }.map(\.service.name))
+        let updated = Set(entries.filter { $0.action == .update }.map(\.service.name))
         for (index, service) in request.services.enumerated()
         where entries[index].action == nil && service.restartsWith.contains(where: updated.contains)
         {
@@ -224,7 +227,7 @@ package struct DeploymentPlan {
     private mutating func restartEdited(_ request: DeploymentRequest) {
         for (index, service) in request.services.enumerated()
         where request.edited.contains(service.name)
-            && [nil, "scale"].contains(entries[index].action)
+            && [nil, .scale].contains(entries[index].action)
             && !UnitSpec(service.text, of: service.unit).isJob
             && view.jobState(of: service.unit.description) == nil
         {

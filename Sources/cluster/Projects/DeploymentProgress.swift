@@ -11,14 +11,19 @@ package struct DeploymentProgress: Equatable {
     }
 
     package struct Line: Equatable {
+        /// The CLI prints the raw values.
+        package enum State: String {
+            case waiting, pulling, starting, running, stopping, failing, failed
+            case healthy, completed, scheduled, removed, stopped
+        }
+
         package let service: String
-        /// One word, such as "waiting" or "healthy".
-        package let state: String
+        package let state: State
         package let detail: String
 
-        package var isFailing: Bool { ["failing", "failed"].contains(state) }
+        package var isFailing: Bool { [.failing, .failed].contains(state) }
         package var isDone: Bool {
-            ["healthy", "completed", "scheduled", "removed", "stopped"].contains(state)
+            [.healthy, .completed, .scheduled, .removed, .stopped].contains(state)
         }
         package var text: String { "\(service): \(state)" + (detail.isEmpty ? "" : " (\(detail))") }
     }
@@ -52,7 +57,7 @@ package struct DeploymentProgress: Equatable {
         // A service has two entries while its unit gets another name.
         lines = all.map(\.service).withoutRepeats.compactMap { name in
             let own = all.filter { $0.service == name }
-            return own.first { !$0.isDone } ?? own.first { $0.state != "removed" } ?? own.first
+            return own.first { !$0.isDone } ?? own.first { $0.state != .removed } ?? own.first
         }
     }
 
@@ -88,25 +93,32 @@ package struct DeploymentProgress: Equatable {
         guard let status = judge.status(of: service, in: record) else {
             if record.phase == .rollingBack, service.step != .restored {
                 let others = record.services.filter { $0.replaces.contains(service.unit) }
-                guard others.isEmpty else { return line("waiting", "for its successor to stop") }
-                return service.change == .update ? line("waiting", "for its turn") : nil
+                guard others.isEmpty else { return line(.waiting, "for its successor to stop") }
+                return service.change == .update ? line(.waiting, "for its turn") : nil
             }
             guard service.step == .notApplied else {
                 return line(
-                    judge.isGone(service.unit, isStrict: false) ? "removed" : "stopping", "")
+                    judge.isGone(service.unit, isStrict: false) ? .removed : .stopping, "")
             }
             guard record.phase == .deploying, service.change != .remove else { return nil }
             let others = awaited(by: service, record, judge)
-            return line("waiting", others.isEmpty ? "" : "for " + others.joined(separator: ", "))
+            return line(.waiting, others.isEmpty ? "" : "for " + others.joined(separator: ", "))
         }
         guard service.change != .keep || !status.isReady else { return nil }
-        guard !status.stops else { return line(status.isReady ? "stopped" : "stopping", "") }
-        guard !status.isScheduled else { return line("scheduled", "") }
+        guard !status.stops else { return line(status.isReady ? .stopped : .stopping, "") }
+        guard !status.isScheduled else { return line(.scheduled, "") }
         let word = service.change == .update && record.phase == .deploying ? "updated" : "healthy"
         let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) \(word)" : ""
-        let state =
-            status.state == .started
-            ? "starting" : status.state == .busy ? "running" : "\(status.state)"
+        let state: Line.State =
+            switch status.state {
+            case .completed: .completed
+            case .healthy: .healthy
+            case .busy: .running
+            case .started, .starting: .starting
+            case .pulling: .pulling
+            case .failing: .failing
+            case .failed: .failed
+            }
         let detail = [count, status.detail].filter { !$0.isEmpty }.joined(separator: "; ")
         return line(state, detail)
     }

@@ -38,7 +38,7 @@ extension DeploymentPlan {
         let running = view.runningInstances(of: (replaced ?? entry).service)
         let instances = spec.isGlobal ? running.count : spec.count ?? 1
         let restartsAll =
-            ["update", "restart"].contains(entry.action) && instances <= spec.update.parallel
+            [.update, .restart].contains(entry.action) && instances <= spec.update.parallel
             && (!entry.name.isTemplate || spec.surplus == 0)
         guard replaced != nil || restartsAll, !running.isEmpty, !spec.isJob,
             spec.lifecycle.ending != .onExit, view.jobState(of: entry.service.unit) == nil
