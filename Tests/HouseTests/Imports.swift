@@ -9,9 +9,11 @@ enum Layers {
 
     /// Targets without IO. They import no system module.
     static let pure: Set = [
-        "Base", "StoreWire", "Wire", "DNS", "YAML", "Raft", "MVCC", "WAL", "Archive", "Catalog",
+        "Base", "StoreWire", "Wire", "DNS", "YAML", "XML", "Raft", "MVCC", "WAL", "Archive",
+        "Catalog",
         "KeysAPI",
-        "GatewayAPI", "Names", "Offers", "Balance", "Templates", "UnitFiles", "Placement",
+        "GatewayAPI", "Names", "ServiceRegistration", "Balance", "Templates", "UnitFiles",
+        "Placement",
         "Readiness",
         "Records", "Plans", "Tickets", "Fleet", "Kubernetes", "Compose", "Store", "RPC", "Client",
         "Passwords",

@@ -71,7 +71,7 @@ struct NetworkCluster {
     mutating func submit(_ unit: String, _ service: String? = "Port=80") {
         put(
             SystemKeys.units + Array(unit.utf8),
-            service.map { UnitWish(text: "[X-Service]\n\($0)\n").encoded })
+            service.map { DesiredUnitRecord(text: "[X-Service]\n\($0)\n").encoded })
         settle()
     }
 
@@ -116,5 +116,5 @@ struct NetworkCluster {
 }
 
 extension HostNetwork {
-    var rules: String { tunnel.map { serviceRules($0).table.commands(replacing: nil) } ?? "" }
+    var rules: String { tunnel.map { serviceForwarding($0).table.commands(replacing: nil) } ?? "" }
 }

@@ -14,32 +14,25 @@ package struct KernelRoute: Equatable, Sendable {
 
     let address: String
     let port: UInt16
-    let transport: Frontend.Transport
+    package let transport: Frontend.Transport
     let distribution: Distribution
     /// The backend of each slot.
-    let slots: [Endpoint]
+    package let slots: [Endpoint]
 
     /// Nil if the route needs the proxy: it has an option that nftables cannot implement, an
     /// address outside 127.0.0.0/8, no backends or too many, or a backend that is not IPv4.
     package init?(_ frontend: Frontend, _ backends: [Backend], zone: String?) {
         let parts = frontend.address.split(separator: ":", omittingEmptySubsequences: false)
-        guard !frontend.needsRelay, parts.count == 2, let port = UInt16(parts[1]), port > 0,
-            let numbers = KernelRoute.octets(parts[0]), numbers[0] == 127,
+        guard !frontend.needsProxy, parts.count == 2, let port = UInt16(parts[1]), port > 0,
+            let numbers = IPAddress.octets(ofIPv4: parts[0]), numbers[0] == 127,
             (1...Limits.slots).contains(backends.count),
-            backends.allSatisfy({ KernelRoute.octets($0.address[...]) != nil })
+            backends.allSatisfy({ IPAddress.octets(ofIPv4: $0.address[...]) != nil })
         else { return nil }
         address = numbers.map(String.init).joined(separator: ".")
         self.port = port
         transport = frontend.transport
         distribution = frontend.policy == .consistentHash ? .sourceHash : .roundRobin
         slots = KernelRoute.slots(frontend.policy, backends, zone)
-    }
-
-    private static func octets(_ address: Substring) -> [UInt8]? {
-        let numbers = address.split(separator: ".", omittingEmptySubsequences: false)
-            .compactMap { UInt8($0) }
-        return numbers.count == 4 && numbers.map(String.init).joined(separator: ".") == address
-            ? numbers : nil
     }
 
     /// Precomputes the balancer's choices: one per step of a round-robin cycle, or per hash bucket.
@@ -69,12 +62,12 @@ package struct KernelRoute: Equatable, Sendable {
     }
 
     /// The route's unique key in the nftables map.
-    var key: String { "\(address) . \(transport.rawValue) . \(port)" }
+    package var key: String { "\(address) . \(transport.rawValue) . \(port)" }
 
-    var chain: String { "to-\(address)-\(port)-\(transport.rawValue)" }
+    package var chain: String { "to-\(address)-\(port)-\(transport.rawValue)" }
 
     /// The DNAT rule.
-    var rule: String {
+    package var rule: String {
         let match = "meta l4proto \(transport.rawValue) dnat to"
         guard Set(slots.map { "\($0.address):\($0.port)" }).count > 1 else {
             return "\(match) \(slots[0].address):\(slots[0].port)"
