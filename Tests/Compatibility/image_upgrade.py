@@ -2,7 +2,8 @@
 
     MARTLET_RELEASED=FOLDER MARTLET_TEST_IMAGE=RAW PYTHONPATH=Tests/Rig python3 Tests/Compatibility/image_upgrade.py
 
-FOLDER holds that release's programs, and RAW is its image, as version 1. The steps are those of docs/data.md.
+FOLDER holds that release's programs, and RAW is its image, as version 1.
+The steps are the changelog's, for units with data.
 The tests build on each other.
 """
 

@@ -15,7 +15,7 @@ from api_cases import SUITES, revision, v2_auth, v2_auth_ready
 from servers import Etcd, Martlet, b64, running, until
 
 # The differences that stay: (pattern for "METHOD TARGET BODY", the parts that may differ, why).
-# docs/migrating.md lists them for users.
+# docs/reference/compatibility.md lists them for users.
 KNOWN = [
     (r"GET \S*/version ", "body", "Martlet's version is an additional field"),
     (r"BREW ", "status headers body", "a method that llhttp does not know gets 501"),

@@ -1,4 +1,4 @@
-"""The one way in which tests of processes wait, run and report. See "Writing a test" in docs/testing.md."""
+"""The one way in which tests of processes wait, run and report. See "Writing a test" in docs/development/testing.md."""
 
 import contextlib
 import os

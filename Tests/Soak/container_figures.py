@@ -1,4 +1,4 @@
-"""Benchmarks of containers and of the dashboard on the rig; see docs/benchmarks.md."""
+"""Benchmarks of containers and of the dashboard on the rig; see docs/reference/benchmarks.md."""
 
 import json
 import statistics

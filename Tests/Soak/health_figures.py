@@ -1,4 +1,4 @@
-"""Times `martlet health` for 300 machines and 10,000 units of synthetic records; see docs/benchmarks.md.
+"""Times `martlet health` for 300 machines and 10,000 units of synthetic records; see docs/reference/benchmarks.md.
 
 It runs under compose/parts/cluster/with-cluster.
 """

@@ -1,4 +1,4 @@
-"""Measures the container network on the rig; see docs/benchmarks.md.
+"""Measures the container network on the rig; see docs/reference/benchmarks.md.
 
 usage: network_figures.py MACHINES
 """

@@ -1,4 +1,4 @@
-"""Times the moves and standby copies of a PostgreSQL database of 1 GB; see docs/benchmarks.md."""
+"""Times the moves and standby copies of a PostgreSQL database of 1 GB; see docs/reference/benchmarks.md."""
 
 import json
 import statistics

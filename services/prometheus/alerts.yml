@@ -1,4 +1,4 @@
-# Prometheus alert rules for Martlet; see docs/monitoring.md. Add this file to `rule_files`.
+# Prometheus alert rules for Martlet; see docs/reference/health.md. Add this file to `rule_files`.
 groups:
   - name: martlet
     rules:

@@ -1,4 +1,4 @@
-/// The intervals and sizes of scheduled backups; docs/backup.md lists them.
+/// The intervals and sizes of scheduled backups; docs/reference/backups.md lists them.
 enum Limits {
     /// The seconds between backups.
     static let interval: UInt64 = 3_600

@@ -1,6 +1,6 @@
 internal import Base
 
-/// The limits and delays of pushed images; docs/images.md lists them.
+/// The limits and delays of pushed images; docs/reference/images.md lists them.
 package enum Limits {
     /// The machines that keep each blob.
     package static let copies = 2

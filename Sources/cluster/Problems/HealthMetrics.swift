@@ -3,7 +3,7 @@ package import ClusterModel
 package import Prometheus
 internal import Wire
 
-/// The metrics of the whole cluster; see docs/monitoring.md.
+/// The metrics of the whole cluster; see docs/reference/health.md.
 package enum HealthMetrics {
     /// Without a quorum the counts are out of date, and are left out. `now` counts from 1970.
     package static func write(_ view: ClusterView, at now: Instant, into page: inout Exposition) {

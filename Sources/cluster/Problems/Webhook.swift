@@ -2,7 +2,7 @@ package import Base
 package import ClusterModel
 internal import Wire
 
-/// One request to the webhook or the heartbeat; docs/monitoring.md describes its body.
+/// One request to the webhook or the heartbeat; docs/reference/health.md describes its body.
 package struct WebhookRequest: Equatable, Sendable {
     package let kind: WebhookKind
     package let url: String

@@ -1,6 +1,6 @@
 package import Base
 
-/// The durations by which each kind of change is judged; docs/units.md lists them.
+/// The durations by which each kind of change is judged; docs/reference/units.md lists them.
 package struct ReadinessTerms: Equatable, Sendable {
     /// How long the subject must be ready without a break.
     package let steady: Instant.Span

@@ -1,4 +1,4 @@
-/// The defaults and deadlines of rollouts, in seconds; docs/rollouts.md lists them.
+/// The defaults and deadlines of rollouts, in seconds; docs/reference/rollouts.md lists them.
 package enum RolloutLimits {
     package static let soak: UInt32 = 60
     /// From the grant of the lock: three tries and the fallback.

@@ -1,4 +1,4 @@
-/// The limits of an image archive; docs/images.md lists them.
+/// The limits of an image archive; docs/reference/images.md lists them.
 enum Limits {
     static let entries = 100_000
     /// Bytes of a path, and of an extended header.

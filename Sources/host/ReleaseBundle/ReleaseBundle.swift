@@ -1,5 +1,5 @@
 /// The file in which a release travels: a signed manifest, then the compressed segments of the root
-/// file system and of the kernel image. docs/updates.md specifies the format.
+/// file system and of the kernel image. docs/reference/releases.md specifies the format.
 ///
 /// - The format is frozen: a machine must be able to install every later release. New manifest fields
 ///   and new parts are ignored by this reader; any other change needs a new format version.

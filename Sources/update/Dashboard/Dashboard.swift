@@ -1,4 +1,4 @@
-/// What the dashboard shows and allows; see docs/dashboard.md for its API.
+/// What the dashboard shows and allows; see docs/reference/dashboard.md for its API.
 ///
 /// - `DashboardView` answers the API's queries from a `ClusterView` and the timeline.
 /// - `DashboardAction` parses a request to change something.

@@ -7,7 +7,7 @@ import OmahaServer
 import UnitFiles
 import Wire
 
-/// The routes under /api/; see docs/dashboard.md.
+/// The routes under /api/; see docs/reference/dashboard.md.
 final class DashboardAPI {
     private struct Request {
         let exchange: Exchange
