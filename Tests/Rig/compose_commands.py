@@ -86,7 +86,7 @@ def test_a_project_is_set_up_and_looked_after():
     until("only the service has the volume", lambda: rows("daily_data")[0]["units"] == ["daily:app.service"])
 
     (folder / "tree" / "inner").mkdir(parents=True)
-    compose(folder, "cp", "app:/data/input", folder / "tree" / "inner")
+    assert compose(folder, "cp", "app:/data/input", folder / "tree" / "inner").stderr == ""
     compose(folder, "cp", folder / "tree", "app:/data/copy")
     compose(folder, "cp", folder / "key", "app:data/copy/other")
     compose(folder, "cp", "app:/data/copy", folder / "back")

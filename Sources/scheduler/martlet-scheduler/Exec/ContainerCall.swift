@@ -63,6 +63,8 @@ enum ContainerCall {
         let source = isDirectory ? "." : String(real.split(separator: "/").last ?? "")
         let name = path.split(separator: "/").last.flatMap { $0 == ".." ? nil : String($0) }
         let skipped = real == "/" ? ["dev", "proc", "sys"].map { "--exclude=./\($0)/*" } : []
+        // The directory is in another mount namespace, so the shell would warn that it has no path.
+        unsafe _ = setenv("PWD", "/proc/self/cwd", 1)
         return
             (ExecTarget.isSame("user", process)
             ? [] : ["nsenter", "--user", "--target=\(process)"])
