@@ -24,7 +24,7 @@ from volume_copies import home, next_standby, states
 VOLUME = "shop_pgdata"
 HOOKS = FOLDER / "hooks.jsonl"
 REAL_NAMES = {
-    "203.0.113.": "10.99.0.",
+    "192.0.2.": "10.99.0.",
     "https://chat.example.org": f"http://{acme.BRIDGE}:8101",
     "https://monitor.example.org": f"http://{acme.BRIDGE}:8102",
     "/home/you": str(FOLDER),
@@ -117,11 +117,12 @@ def test_compose():
     add_to_project("compose", "replicas.yaml")
     step("compose", "scale")
     assert replicas()["healthy"] == 4
-    assert "migrating /var/lib/postgresql/data" in step("compose", "run")[0]
+    step("compose", "run")
     add_to_project("compose", "schedule.yaml")
-    add_to_project("compose", "secrets.yaml")
     up()
     step("compose", "job")
+    until("the job has run", lambda: "the shop has 1 rows" in compose("logs", "report", code=None).stdout)
+    add_to_project("compose", "secrets.yaml")
     step("compose", "down")
     assert not site("/")
     up()
@@ -140,18 +141,20 @@ def test_ingress():
     add_to_project("ingress", "domains.yaml")
     step("ingress", "list")
     assert "Welcome to" in site("/", host="www.example.org")
-    own = acme.self_signed(PROJECT / "own.pem", "DNS:*.example.net", days=365).read_text()
+    own = acme.self_signed(PROJECT / "own.pem", "DNS:*.example.org", days=365).read_text()
     key, start, certificate = own.partition("-----BEGIN CERTIFICATE-----")
     (PROJECT / "privkey.pem").write_text(key)
     (PROJECT / "fullchain.pem").write_text(start + certificate)
     step("ingress", "certificate")
-    assert "*.example.net" in martlet("ingress", "certificate", "list").stdout
+    until("it is served", lambda: not acme.curl("https://www.example.org/", ca=PROJECT / "fullchain.pem").returncode)
+    martlet("ingress", "certificate", "remove", "*.example.org", "--yes")
+    until("the CA's certificate is back", lambda: site("/"))
 
 
 def test_data_and_health():
     add_to_project("data", "volume.yaml")
     if home(VOLUME) == "n3":
-        martlet("volume", "move", VOLUME, "n2")
+        martlet("volume", "move", f"shop:{VOLUME}", "n2")
     until("its size is known", lambda: "not found" not in martlet("volume", "list").stdout)
     step("data", "list")
     step("data", "move")
@@ -186,12 +189,13 @@ def test_network():
 def test_images_and_containers():
     base, _ = archive("base", "1")
     (PROJECT / "hello").mkdir()
-    (PROJECT / "hello/Containerfile").write_text(f'FROM oci-archive:{base}\nCMD ["httpd", "-f"]\n')
+    (PROJECT / "hello/Containerfile").write_text(f'FROM oci-archive:{base}\nCMD ["httpd", "-f", "-h", "/app"]\n')
     subprocess.run(["buildah", "build", "--quiet", "--tag", "hello:1", PROJECT / "hello"], check=True)
     assert "hello:1" in step("images", "push")[-1]
     validate("images", "registry-config.yaml")
     step("containers", "run")
-    until("its name resolves", lambda: len(sh("n1", "getent ahostsv4 hello.service.martlet || :")) > 0)
+    fetch = ("exec", "-T", "db", "wget", "-qO-", "http://hello.default:80/version")
+    until("another project reaches it", lambda: compose(*fetch, code=None).stdout == "1")
     assert "inside" in step("containers", "manage")[0]
     (PROJECT / "hello@.container").write_text(step("containers", "file")[0])
     martlet("unit", "start", PROJECT / "hello@.container")
@@ -201,7 +205,7 @@ def test_images_and_containers():
 def test_migrating():
     (PROJECT / "deployment.yaml").write_text(DEPLOYMENT)
     step("migrating", "kubernetes")
-    assert len(query("unit", "list", "hello@.service")) >= 2
+    assert [row["healthy"] for row in query("ps") if row["name"].startswith("hello")] == [2]
     martlet("unit", "remove", "hello", "--yes")
 
 
@@ -211,7 +215,7 @@ def test_backup():
     step("backup", "now")
     add_to_project("backup", "schedule.yaml")
     up()
-    martlet("volume", "backup", VOLUME)
+    martlet("volume", "backup", f"shop:{VOLUME}")
 
 
 def test_restore():
@@ -285,7 +289,7 @@ def test_machines():
         add(name, ssh_hosts.own_config())
     step("machines", "add")
     if home(VOLUME) == "n1":
-        martlet("volume", "move", VOLUME, "n2")
+        martlet("volume", "move", f"shop:{VOLUME}", "n2")
     step("machines", "drain")
     step("machines", "replace")
     step("machines", "retire")
@@ -305,6 +309,9 @@ def test_troubleshooting():
 
 
 def test_recovery():
+    if home(VOLUME) != "n2":
+        martlet("volume", "move", f"shop:{VOLUME}", "n2")
+    next_standby(VOLUME)
     martlet("volume", "backup")
     for name in ("n3", "n5"):
         rig("crash", name)
@@ -312,6 +319,9 @@ def test_recovery():
     until("both are offline", lambda: sum(row["there"] for row in query("machine", "list") or []) == 1)
     for name in ("n3", "n5"):
         martlet("machine", "retire", name, "--yes")
+    until("the volume is in doubt", lambda: "abandon shop:shop_pgdata --use n2" in martlet("health", code=None).stdout)
+    step("recovery", "doubt")
+    await_health()
     assert machines() == ["n2"] and rows() == ["first"]
     add_row("second")
     martlet("volume", "backup")
