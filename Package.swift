@@ -249,6 +249,9 @@ let package = Package(
                 "Wire", "Base",
             ]),
         library(
+            "cluster/ActiveRollouts",
+            ["Projects", "Plans", "ClusterModel", "UnitFiles", "Wire", "Base"]),
+        library(
             "cluster/Membership",
             [
                 "ClusterModel", "VolumeControl", "Volumes", "ImageCatalog", "Placement", "Records",
@@ -547,7 +550,7 @@ let package = Package(
             [
                 "Takeover", "Membership", "CloudConfig", "Provisioner", "Join", "IngressModel",
                 "NetworkModel", "UserOperations",
-                "ComposeCommands",
+                "ActiveRollouts", "Plans", "Compose", "UnitFiles", "Volumes", "ComposeCommands",
                 "IngressCommands", "Problems",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
                 "ClusterOperations", "ClusterModel", "BackupCommands", "ClusterCommands",
@@ -674,7 +677,7 @@ let package = Package(
             "ProjectsTests",
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
-                "Base", "ImageCatalog", "IngressModel", "NetworkModel",
+                "Base", "ImageCatalog", "IngressModel", "NetworkModel", "ActiveRollouts",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),

@@ -22,7 +22,7 @@ enum Layers {
         "ImageCatalog", "ImageFormat", "PlatformData",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress", "Membership",
-        "Takeover",
+        "Takeover", "ActiveRollouts",
     ]
 
     /// The system modules that all other targets may import.

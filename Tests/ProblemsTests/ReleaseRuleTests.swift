@@ -27,7 +27,7 @@ import Wire
     @Test mutating func duringARolloutTheCommandTakesAllMachinesBack() {
         crash(updated: 3_600)
         cluster.view.releaseRollout = ReleaseRollout(version: "2", machines: [.init(name: "m1")])
-        #expect(cluster.problems.first?.command == "martlet update abort --roll-back")
+        #expect(cluster.problems.first?.command == "martlet rollout abort os --roll-back")
         cluster.view.releaseRollout?.knownProblems = ["unit/web@1.service"]
         #expect(cluster.problems.first?.command == "martlet unit status web@1.service")
     }

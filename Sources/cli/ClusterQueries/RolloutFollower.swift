@@ -68,7 +68,8 @@ package final class RolloutFollower {
             if isReplaced { throw .failed("the rollout has ended, and another one has begun") }
             if isOver { return }
         }
-        throw .failed("timed out; the rollout continues. Follow it with '\(kind.command) rollout'")
+        throw .failed(
+            "timed out; the rollout continues. Follow it with '\(kind.command("follow"))'")
     }
 
     private func showChanges(_ staleness: String?) {
@@ -117,7 +118,7 @@ package final class RolloutFollower {
             let cause =
                 rollout.rollingBack ? ". It was rolling back: \(rollout.cause.printable)" : ""
             throw .failed(
-                "\(line)\(cause). Continue with '\(kind.command) resume', or use '\(kind.command) abort'"
+                "\(line)\(cause). Continue with '\(kind.command("resume"))', or use '\(kind.command("abort"))'"
             )
         }
     }

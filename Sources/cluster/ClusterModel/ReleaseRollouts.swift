@@ -25,7 +25,7 @@ extension ReleaseRollout {
 
     /// What the operator is told when a restored store has a rollout that has not ended.
     package static let pauseNotice =
-        "A rollout was under way. It stays paused until you resume or abort it; see 'martlet status'."
+        "A rollout was under way. It stays paused until you resume or abort it; see 'martlet rollout'."
 
     package static func isUnderWay(_ record: [UInt8]) -> Bool {
         (try? ReleaseRollout(decoding: record.span))?.hasEnded == false
@@ -89,20 +89,24 @@ extension ReleaseRollout {
         return rollingBack ? left.reversed().map(\.name) : left.map(\.name)
     }
 
-    /// One line for people, to follow "rollout of SUBJECT: ".
-    package func summary(in cluster: ClusterView) -> String {
+    package func progress(in cluster: ClusterView) -> String {
         let left = remaining(in: cluster).count
-        let count =
-            rollingBack
+        return rollingBack
             ? "\(counted(left, "machine")) left to roll back"
             : "\(machines.count - left) of \(counted(machines.count, "machine")) updated"
+    }
+
+    /// One line for people, to follow "rollout of SUBJECT: ".
+    package func summary(in cluster: ClusterView) -> String {
+        let count = progress(in: cluster)
         switch phase {
         case .finished: return rollingBack ? "rolled back" : "complete"
         case .aborted: return machines.isEmpty ? "aborted: no machine is left in it" : "aborted"
         case .halted: return "halted: \(halt)"
         case .paused: return "paused\(halt.isEmpty ? "" : ", because \(halt)"); \(count)"
         case .running, .unrecognized:
-            return (rollingBack ? "rolling back; " : "") + count + (wait(in: cluster) ?? "")
+            return (rollingBack ? "rolling back; " : "") + count
+                + (awaited(in: cluster).map { "; waiting for \($0)" } ?? "")
         }
     }
 
@@ -116,10 +120,11 @@ extension ReleaseRollout {
         return "no scheduler is moving the rollout on. See 'martlet health'"
     }
 
-    private func wait(in cluster: ClusterView) -> String? {
+    /// To follow "waiting for".
+    package func awaited(in cluster: ClusterView) -> String? {
         guard waiting.isEmpty else {
             let end = deadline == 0 ? "" : " (deadline \(UTC.text(seconds: deadline)))"
-            return "; waiting for \(waiting)\(end)"
+            return waiting + end
         }
         // A member of an earlier release moves the rollout on without a word.
         let awaited = current.isEmpty ? remaining(in: cluster) : [current]
@@ -128,7 +133,7 @@ extension ReleaseRollout {
                 || cluster.updateRecords[$0]?.hold.isEmpty == false
         }
         return awaited.isEmpty || !isStuck
-            ? nil : "; waiting for \(listed(machines: awaited)) (offline or on hold)"
+            ? nil : "\(listed(machines: awaited)) (offline or on hold)"
     }
 
     package func json(in cluster: ClusterView) -> JSON {

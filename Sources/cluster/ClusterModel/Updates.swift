@@ -10,8 +10,15 @@ package enum RolloutKind: String, CaseIterable, Sendable {
     }
     package var logKey: [UInt8] { SystemKeys.rolloutLogs + Array(rawValue.utf8) }
     package var other: RolloutKind { self == .release ? .config : .release }
-    /// The CLI's command for it.
-    package var command: String { self == .release ? "martlet update" : "martlet provision" }
+    /// What `martlet rollout` calls it.
+    package var name: String { self == .release ? "os" : "cloud-config" }
+
+    package func command(_ verb: String) -> String { "martlet rollout \(verb) \(name)" }
+
+    package init?(name: String) {
+        guard let kind = Self.allCases.first(where: { $0.name == name }) else { return nil }
+        self = kind
+    }
 
     init?(key: [UInt8]) {
         guard key.starts(with: SystemKeys.releaseRollout) else { return nil }

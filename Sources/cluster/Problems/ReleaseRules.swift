@@ -86,7 +86,7 @@ extension ClusterView {
         if let rollout = activeRollout, rollout.includes(machine),
             rollout.version == updateRecords[machine]?.version
         {
-            return "martlet update abort --roll-back"
+            return "martlet rollout abort os --roll-back"
         }
         let target = "--machine \(machine.shellWord)"
         return "martlet update rollback \(target) && martlet update reboot --coordinated \(target)"

@@ -34,6 +34,6 @@ extension ClusterView {
                 isHalted
                     ? "has halted. The reason at that time: \(rollout.halt)"
                     : "\(rollback): \(rollout.cause)",
-                run: "\(kind.command) rollout"))
+                run: kind.command("follow")))
     }
 }

@@ -173,7 +173,7 @@ package struct RolloutPlan {
         guard let other = view.active(draft.kind), !other.givesWay
         else { return nil }
         return
-            "the rollout of \(other.subject) has not ended: \(other.summary(in: view)). Follow it with '\(other.kind.command) rollout', or abort it"
+            "the rollout of \(other.subject) has not ended: \(other.summary(in: view)). Follow it with '\(other.kind.command("follow"))', or use '\(other.kind.command("abort"))'"
     }
 
     // MARK: Waves
