@@ -35,7 +35,7 @@ package enum ComposeArguments {
         guard let verb = rest.popFirst() else { return kept }
         switch verb {
         case "logs": moved += rest.filter { $0 != "-t" && !cosmetic.contains($0) }
-        case "rm": moved += rest
+        case "rm", "remove": moved += rest
         case "exec", "run":
             moved += command(rest, of: verb, hasPassword: hasPassword || namesPassword(kept))
         default:

@@ -82,7 +82,8 @@ package struct ComposeRemoveVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "rm", "Remove stopped containers, as scripts for Docker do.",
-            more: "A container is removed when it stops, so this changes nothing without --stop.")
+            more: "A container is removed when it stops, so this changes nothing without --stop. "
+                + "To remove a project, use 'martlet compose down'.", aliases: ["remove"])
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
     @Argument(help: "Only these services.") package var services: [String] = []

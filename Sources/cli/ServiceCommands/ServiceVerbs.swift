@@ -334,7 +334,9 @@ package struct ServiceDeregisterVerb: Verb {
         Example("Deregister an instance on this machine", "martlet service deregister web")
     ]
     package static var configuration: CommandConfiguration {
-        entry("deregister", "Remove an instance that was added with 'service register'.")
+        entry(
+            "deregister", "Remove an instance that was added with 'service register'.",
+            aliases: removalAliases)
     }
 
     @Argument(help: "The name of the instance on its machine.") package var unit: String

@@ -98,13 +98,13 @@ package struct AuthStatusVerb: Verb {
 
 package struct UserAddVerb: Verb {
     package static let examples = [
-        Example("Add a user and prompt for the password", "martlet store user add bob"),
+        Example("Add a user and prompt for the password", "martlet user add bob"),
         Example(
             "Add a user who authenticates by certificate or Unix socket",
-            "martlet store user add bob --no-password"),
+            "martlet user add bob --no-password"),
         Example(
             "Read the password from a file",
-            "martlet store user add bob --new-password-file bob.secret"),
+            "martlet user add bob --new-password-file bob.secret"),
     ]
     package static var configuration: CommandConfiguration { entry("add", "Add a user.") }
 
@@ -134,7 +134,7 @@ package struct UserAddVerb: Verb {
 
 package struct UserPasswordVerb: Verb {
     package static let examples = [
-        Example("Prompt for a new password", "martlet store user passwd bob")
+        Example("Prompt for a new password", "martlet user passwd bob")
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -159,7 +159,7 @@ package struct UserPasswordVerb: Verb {
 }
 
 package struct UserGetVerb: Verb {
-    package static let examples = [Example("Show the roles of 'bob'", "martlet store user get bob")]
+    package static let examples = [Example("Show the roles of 'bob'", "martlet user get bob")]
     package static var configuration: CommandConfiguration {
         entry("get", "Show a user and their roles.")
     }
@@ -177,7 +177,7 @@ package struct UserGetVerb: Verb {
 }
 
 package struct UserListVerb: Verb {
-    package static let examples = [Example("List all users", "martlet store user list")]
+    package static let examples = [Example("List all users", "martlet user list")]
     package static var configuration: CommandConfiguration { entry("list", "List users.") }
 
     @OptionGroup package var globalOptions: GlobalOptions
@@ -193,7 +193,7 @@ package struct UserListVerb: Verb {
 
 package struct UserDeleteVerb: Verb {
     package static let examples = [
-        Example("Delete a user without confirmation", "martlet store user delete bob --yes")
+        Example("Delete a user without confirmation", "martlet user delete bob --yes")
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -201,7 +201,7 @@ package struct UserDeleteVerb: Verb {
             more: """
                 In a cluster from 'martlet cluster init', this also revokes every certificate that the user \
                 has been issued so far. They stay revoked if the name is used again.
-                """)
+                """, aliases: removalAliases)
     }
 
     @Argument(help: "The user name.") package var name: String
@@ -222,7 +222,7 @@ package struct UserDeleteVerb: Verb {
 
 package struct UserGrantRoleVerb: Verb {
     package static let examples = [
-        Example("Grant the role 'reader' to 'bob'", "martlet store user grant-role bob reader")
+        Example("Grant the role 'reader' to 'bob'", "martlet user grant-role bob reader")
     ]
     package static var configuration: CommandConfiguration {
         entry("grant-role", "Grant a role to a user.")
@@ -244,7 +244,7 @@ package struct UserGrantRoleVerb: Verb {
 
 package struct UserRevokeRoleVerb: Verb {
     package static let examples = [
-        Example("Revoke the role 'reader' from 'bob'", "martlet store user revoke-role bob reader")
+        Example("Revoke the role 'reader' from 'bob'", "martlet user revoke-role bob reader")
     ]
     package static var configuration: CommandConfiguration {
         entry("revoke-role", "Revoke a role from a user.")

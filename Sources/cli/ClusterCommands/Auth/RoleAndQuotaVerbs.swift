@@ -24,7 +24,7 @@ package struct QuotaNoun: ParsableCommand {
     package static var configuration: CommandConfiguration {
         noun(
             "quota", "Set quotas and show their usage.",
-            [QuotaSetVerb.self, QuotaListVerb.self])
+            [QuotaSetVerb.self, QuotaListVerb.self, QuotaRemoveVerb.self])
     }
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -32,11 +32,11 @@ package struct QuotaNoun: ParsableCommand {
 
 package struct RoleAddVerb: Verb {
     package static let examples = [
-        Example("Add a role without permissions", "martlet store role add reader"),
+        Example("Add a role without permissions", "martlet role add reader"),
         Example(
             "Add a role that manages the units in the namespace 'shop'",
-            "martlet store role add shop --units-of shop"),
-        Example("Add the role of the machine 'w1'", "martlet store role add w1 --machine w1"),
+            "martlet role add shop --units-of shop"),
+        Example("Add the role of the machine 'w1'", "martlet role add w1 --machine w1"),
     ]
     package static var configuration: CommandConfiguration { entry("add", "Add a role.") }
 
@@ -117,7 +117,7 @@ extension CommandContext {
 
 package struct RoleGetVerb: Verb {
     package static let examples = [
-        Example("Show the permissions of 'reader'", "martlet store role get reader")
+        Example("Show the permissions of 'reader'", "martlet role get reader")
     ]
     package static var configuration: CommandConfiguration {
         entry("get", "Show a role and its permissions.")
@@ -136,7 +136,7 @@ package struct RoleGetVerb: Verb {
 }
 
 package struct RoleListVerb: Verb {
-    package static let examples = [Example("List all roles", "martlet store role list")]
+    package static let examples = [Example("List all roles", "martlet role list")]
     package static var configuration: CommandConfiguration { entry("list", "List roles.") }
 
     @OptionGroup package var globalOptions: GlobalOptions
@@ -152,10 +152,10 @@ package struct RoleListVerb: Verb {
 
 package struct RoleDeleteVerb: Verb {
     package static let examples = [
-        Example("Delete a role without confirmation", "martlet store role delete reader --yes")
+        Example("Delete a role without confirmation", "martlet role delete reader --yes")
     ]
     package static var configuration: CommandConfiguration {
-        entry("delete", "Delete a role and revoke it from all users.")
+        entry("delete", "Delete a role and revoke it from all users.", aliases: removalAliases)
     }
 
     @Argument(help: "The role name.") package var name: String
@@ -177,17 +177,17 @@ package struct RoleGrantVerb: Verb {
     package static let examples = [
         Example(
             "Allow reading the keys with a prefix",
-            "martlet store role grant reader read --prefix app/"),
+            "martlet role grant reader read --prefix app/"),
         Example(
             "Allow reading and writing a key range",
-            "martlet store role grant editor readwrite a/ b/"),
+            "martlet role grant editor readwrite a/ b/"),
         Example(
             "Allow writing paths of the v2 keys API",
-            "martlet store role grant editor write /app --prefix --tree"),
-        Example("Grant a cluster-wide right", "martlet store role grant monitor --right inspect"),
+            "martlet role grant editor write /app --prefix --tree"),
+        Example("Grant a cluster-wide right", "martlet role grant monitor --right inspect"),
         Example(
             "Allow reading the logs of units whose names start with 'shop-'",
-            "martlet store role grant reader --machine-access journal=shop-"),
+            "martlet role grant reader --machine-access journal=shop-"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -223,7 +223,7 @@ package struct RoleGrantVerb: Verb {
 
 package struct RoleRevokeVerb: Verb {
     package static let examples = [
-        Example("Revoke access to a prefix", "martlet store role revoke reader read --prefix app/")
+        Example("Revoke access to a prefix", "martlet role revoke reader read --prefix app/")
     ]
     package static var configuration: CommandConfiguration {
         entry(

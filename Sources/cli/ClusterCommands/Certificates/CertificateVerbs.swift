@@ -137,7 +137,7 @@ package struct CertMachineVerb: Verb {
             more: """
                 It is for clusters that were set up without 'martlet cluster init'. The machine's \
                 scheduler and discovery use it as the store user machine:NAME, who needs a role \
-                from 'martlet store role add --machine NAME'. Install the key with owner \
+                from 'martlet role add --machine NAME'. Install the key with owner \
                 root:martlet and mode 0640.
                 """)
     }
@@ -223,7 +223,7 @@ package struct CertRevokeVerb: Verb {
 
                 The certificate is also added to the revocation list ca.crl, for members that use that \
                 file as --crl-file or --peer-crl-file.
-                """)
+                """, aliases: removalAliases)
     }
 
     @Argument(help: "The certificate file.") package var file: String

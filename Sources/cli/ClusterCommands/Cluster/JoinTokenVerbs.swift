@@ -120,8 +120,8 @@ package struct JoinTokenRevokeVerb: Verb {
         entry(
             "revoke", "Stop a join token from admitting machines.",
             more:
-                "Machines that have joined with it stay, and renew their certificates. This cannot be undone."
-        )
+                "Machines that have joined with it stay, and renew their certificates. This cannot be undone.",
+            aliases: removalAliases)
     }
     @Argument(help: "The ID from 'martlet cluster token list'.") package var id: String
     @Option(

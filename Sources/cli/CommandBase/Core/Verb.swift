@@ -8,6 +8,9 @@ package protocol Verb: ParsableCommand {
     func perform(_ session: CommandContext) throws(CommandError)
 }
 
+/// The aliases of a command that deletes something and has another name.
+package let removalAliases = ["remove", "rm"]
+
 /// A valid command line and its description.
 package struct Example: Equatable, Sendable {
     package var what: String
@@ -23,19 +26,23 @@ extension Verb {
     package static var clusterCheck: ClusterCheck.Policy { .refuse }
 
     /// A command's configuration: its name, a summary, optional details, and its examples.
+    /// A hidden command is an old spelling: it works, but no list has it.
     package static func entry(
-        _ name: String, _ abstract: String, more: String = "", aliases: [String] = []
+        _ name: String, _ abstract: String, more: String = "", aliases: [String] = [],
+        isHidden: Bool = false
     ) -> CommandConfiguration {
         let shown = examples.map { "  # \($0.what)\n  \($0.line)" }.joined(separator: "\n")
         let discussion = (more.isEmpty ? "" : more + "\n\n") + "EXAMPLES:\n" + shown
         return CommandConfiguration(
-            commandName: name, abstract: abstract, discussion: discussion, aliases: aliases)
+            commandName: name, abstract: abstract, discussion: discussion, shouldDisplay: !isHidden,
+            aliases: aliases)
     }
 }
 
 /// The configuration of a command that only groups subcommands.
 package func noun(
-    _ name: String, _ abstract: String, _ verbs: [any ParsableCommand.Type]
+    _ name: String, _ abstract: String, more: String = "", _ verbs: [any ParsableCommand.Type]
 ) -> CommandConfiguration {
-    CommandConfiguration(commandName: name, abstract: abstract, subcommands: verbs)
+    CommandConfiguration(
+        commandName: name, abstract: abstract, discussion: more, subcommands: verbs)
 }

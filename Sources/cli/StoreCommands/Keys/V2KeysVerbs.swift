@@ -190,7 +190,7 @@ package struct TreeDeleteVerb: Verb {
         Example("Delete a directory and its contents", "martlet keys rm /app --recursive"),
     ]
     package static var configuration: CommandConfiguration {
-        entry("rm", "Delete a key or a directory.", aliases: ["delete"])
+        entry("rm", "Delete a key or a directory.", aliases: ["remove", "delete"])
     }
 
     @Argument(help: "The path, such as '/a/b'.") package var path: String

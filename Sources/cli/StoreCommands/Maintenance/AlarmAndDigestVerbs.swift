@@ -44,7 +44,8 @@ package struct AlarmClearVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "clear", "Clear an alarm.",
-            more: "The alarm is raised again if its cause persists. Clearing it repairs nothing.")
+            more: "The alarm is raised again if its cause persists. Clearing it repairs nothing.",
+            aliases: removalAliases)
     }
 
     @Argument(help: "The alarm type: quota, disk, corrupt or digest-unchecked.")

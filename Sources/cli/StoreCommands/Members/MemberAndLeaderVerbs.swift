@@ -124,8 +124,7 @@ package struct MemberRemoveVerb: Verb {
             "remove", "Remove a member from the cluster permanently.",
             more:
                 "A removed member cannot rejoin with its old data, but it can be added "
-                + "again with an empty data directory."
-        )
+                + "again with an empty data directory.", aliases: ["rm"])
     }
 
     @Argument(help: "The member name or ID.") package var member: String

@@ -126,7 +126,8 @@ package struct DeleteVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "delete", "Delete a key or a range of keys.",
-            more: "A range is deleted atomically, at one revision, and requires confirmation.")
+            more: "A range is deleted atomically, at one revision, and requires confirmation.",
+            aliases: removalAliases)
     }
 
     @OptionGroup package var options: DeleteOptions

@@ -129,7 +129,7 @@ package struct LeaseRevokeVerb: Verb {
         Example("Revoke a lease", "martlet store lease revoke 694d77aa9e38260f")
     ]
     package static var configuration: CommandConfiguration {
-        entry("revoke", "Revoke a lease and delete its attached keys.")
+        entry("revoke", "Revoke a lease and delete its attached keys.", aliases: removalAliases)
     }
 
     @Argument(help: "The lease ID.") package var lease: IDArgument

@@ -22,7 +22,7 @@ package struct MachineRemoveVerb: Verb {
                 Deletes the machine's labels, cordon, reboot lock, version, unit assignments and identity, \
                 and removes its store member unless that still answers. Its certificate is revoked on all \
                 machines, and its name is free. For a machine that is running, use 'martlet machine retire'.
-                """)
+                """, aliases: ["rm"])
     }
     @Argument(help: "The name of the machine.") package var machine: String
     @Flag(help: "Go on even if it has the only copy of a volume.") package var force = false

@@ -372,7 +372,7 @@ package struct UnitDestroyVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "destroy", "Stop units and delete them from the cluster.",
-            more: UnitChangeArguments.waiting)
+            more: UnitChangeArguments.waiting, aliases: removalAliases)
     }
     @OptionGroup package var arguments: UnitChangeArguments
     @Flag(help: "Do not ask for confirmation.") package var yes = false

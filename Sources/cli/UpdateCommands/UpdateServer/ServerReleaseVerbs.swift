@@ -123,7 +123,8 @@ package struct ServerRemoveVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "remove", "Remove a release, a channel, a group or an application that is not in use.")
+            "remove", "Remove a release, a channel, a group or an application that is not in use.",
+            aliases: ["rm"])
     }
 
     @Argument(help: "What to remove.") package var kind: Kind
