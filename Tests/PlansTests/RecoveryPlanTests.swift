@@ -89,6 +89,14 @@ private func refusal(_ machines: [Machine], _ request: RecoveryPlan.Request = .i
         #expect(refusal([member(1), member(2), lost(3)]).contains("a majority"))
     }
 
+    @Test func onlyAClusterWithDataALeaderAndNoRecoveryIsInService() {
+        #expect(RecoverySurvey(healthy).isInService)
+        let recovering = member(1, leader: 1, recovery: RecoveryRecord(backup: "b"))
+        for machine in [member(1), member(1, leader: 1, isEmpty: true), lost(1), recovering] {
+            #expect(!RecoverySurvey([machine]).isInService)
+        }
+    }
+
     @Test func overwritingARunningClusterWaitsForItsEnd() throws {
         let chosen = try plan(healthy, .init(backup: backup, overwrites: true))
         #expect(chosen.replacesRunning && chosen.consequences[1].contains("is replaced"))

@@ -242,7 +242,7 @@ def test_a_lost_cluster_is_restored_on_a_new_machine():
     for row in query("machine", "list"):
         rig("crash", row["machine"])
     stopped = time.monotonic()
-    operator("cluster", "recover", "--backup", "latest", new, "--yes")
+    operator("backup", "restore", new, "--yes")
     assert [row["name"] for row in query("store", "member", "list")["members"]] == ["n9"]
     assert all("store = 10.99.0.9:2390\n" in config.read_text() for config in CONFIGS)
     LEDGER.write_off(lambda: until("the rows are read", rows, 300), copied, stopped)

@@ -1,5 +1,6 @@
 """`martlet cluster recover` on three members and a worker that boot the image."""
 
+import json
 import subprocess
 
 from clusters import FOUR
@@ -66,7 +67,7 @@ def delay_a_join_until_after_a_restore(file):
     erase_and_start("n2")
     until("n2 is admitted", lambda: node("n2", "test", "-e", "/etc/martlet/store/n2.conf", check=False).returncode == 0)
     until("n3 has joined", lambda: "state = joined" in join_status("n3"))
-    words = ("cluster", "recover", DIRECTORY, "--yes", "--backup", file, "--from", "n1", "--timeout", "1ms")
+    words = ("backup", "restore", file, "--yes", "--from", "n1", "--timeout", "1ms")
     errors = martlet(*words, code=1).stderr
     assert "goes on" in errors, errors
     for name in ("n1", "n3"):
@@ -85,6 +86,8 @@ def test_mistakes_change_nothing():
     }
     for options, words in cases.items():
         assert words in martlet("cluster", "recover", DIRECTORY, "--yes", *options, code=1).stderr
+    for arguments in ([], [good]):
+        assert "is running and has data" in martlet("backup", "restore", *arguments, "--yes", code=1).stderr
     assert "root" in node("n4", "martlet", "cluster", "recover", "--yes", check=False).stderr
     assert cluster_id() == before
 
@@ -137,7 +140,7 @@ def test_all_members_are_lost():
     martlet("secret", "put", "only", FOLDER / "password")
     assert "--overwrite" in martlet("cluster", "recover", DIRECTORY, "--yes", "--backup", file, code=1).stderr
     martlet("secret", "remove", "only", "--yes")
-    assert recover("--backup", file)["members"] == MEMBERS
+    assert json.loads(martlet("backup", "restore", file, "--yes", "--json").stdout)["members"] == MEMBERS
     await_whole(MACHINES)
     assert (get("kept"), get("later"), process()) == ("yes", "", running)
     assert "store-" not in martlet("backup", "list").stdout, "the members' backups are lost with them"

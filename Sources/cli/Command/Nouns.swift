@@ -35,7 +35,7 @@ package struct StoreNoun: ParsableCommand {
                     ]),
                 CommandGroup(
                     name: "Access control",
-                    subcommands: [AuthNoun.self, UserNoun.self, RoleNoun.self, QuotaNoun.self]),
+                    subcommands: [AuthNoun.self, QuotaNoun.self]),
                 CommandGroup(
                     name: "Diagnostic",
                     subcommands: [
@@ -57,6 +57,23 @@ package struct ClusterNoun: ParsableCommand {
                 ClusterCreateVerb.self, ClusterInitVerb.self, ClusterCredentialVerb.self,
                 JoinTokenNoun.self, RotateCAVerb.self,
                 ClusterRecoverVerb.self, ClusterForgetVerb.self,
+            ])
+    }
+    @OptionGroup package var globalOptions: GlobalOptions
+    package init() {}
+}
+
+package struct BackupNoun: ParsableCommand {
+    package static var configuration: CommandConfiguration {
+        noun(
+            "backup", "Manage and restore the backups that the members take every hour.",
+            more: """
+                To get one application's data back, use 'martlet volume restore VOLUME'. 'martlet backup \
+                restore' is for a cluster whose members are all lost.
+                """,
+            [
+                BackupListVerb.self, BackupCreateVerb.self, BackupRestoreVerb.self,
+                BackupGetVerb.self, BackupTargetNoun.self, BackupRunVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

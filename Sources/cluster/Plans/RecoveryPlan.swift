@@ -94,6 +94,14 @@ private func listed(_ names: [String]) -> String {
 extension RecoverySurvey {
     private typealias Refusal = RecoveryPlan.Refusal
 
+    /// A cluster with data has a leader, and no recovery is left to follow.
+    package var isInService: Bool {
+        clusters.contains { $0.hasLeader && !$0.isEmpty }
+            && !machines.contains {
+                $0.status?.isRecovering == true || $0.status?.recovery?.finished == false
+            }
+    }
+
     /// The machine whose recovery this request continues.
     fileprivate func unfinished(_ request: RecoveryPlan.Request) throws(RecoveryPlan.Refusal)
         -> Machine?

@@ -12,19 +12,6 @@ internal import ObjectStorage
 internal import Volumes
 internal import Wire
 
-package struct BackupNoun: ParsableCommand {
-    package static var configuration: CommandConfiguration {
-        noun(
-            "backup", "Manage the backups that the members take every hour.",
-            [
-                BackupListVerb.self, BackupCreateVerb.self, BackupGetVerb.self,
-                BackupTargetNoun.self, BackupRunVerb.self,
-            ])
-    }
-    @OptionGroup package var globalOptions: GlobalOptions
-    package init() {}
-}
-
 package struct BackupListVerb: Verb {
     package static let examples = [
         Example("List the backups on the members and in the target", "martlet backup list"),

@@ -49,11 +49,7 @@ package struct ClusterRecoverVerb: Verb {
             "Restore this backup: a file, the newest in a directory or at an s3:// address, or "
                 + "'latest' for the newest in the cluster's backup target.", valueName: "backup"))
     package var backup: String?
-    @Option(help: ArgumentHelp("Begin the new cluster on this member.", valueName: "member"))
-    package var from: String?
-    @Flag(help: "Let the backup replace data that members still have.")
-    package var overwrite = false
-    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    @OptionGroup package var flags: RecoveryFlags
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -66,13 +62,31 @@ package struct ClusterRecoverVerb: Verb {
         }
         let hosts = Array(arguments.dropFirst(named == nil ? 0 : 1))
         let dir = named ?? (backup == nil && hosts.isEmpty ? nil : own)
+        try flags.recover(dir, from: backup, on: hosts, session)
+    }
+}
+
+/// The flags and the work that `cluster recover` and `backup restore` share.
+package struct RecoveryFlags: ParsableArguments {
+    @Option(help: ArgumentHelp("Begin the new cluster on this member.", valueName: "member"))
+    package var from: String?
+    @Flag(help: "Let the backup replace data that members still have.")
+    package var overwrite = false
+    @Flag(help: "Do not ask for confirmation.") package var yes = false
+    package init() {}
+
+    func recover(
+        _ dir: String?, from backup: String?, on hosts: [String], _ session: CommandContext
+    )
+        throws(CommandError)
+    {
         var recovery = ClusterRecovery(
             dir: dir, backup: backup, from: from, overwrite: overwrite, yes: yes)
         guard let dir, !hosts.isEmpty else { return try recovery.perform(session) }
         recovery.hasNewMachines = true
         let (folder, survey) = (try OperatorFolder(dir), try HostSurvey(session))
         let cluster = CommandContext(
-            nestedIn: session, config: globalOptions.config ?? folder.config)
+            nestedIn: session, config: session.globalOptions.config ?? folder.config)
         defer { cluster.close() }
         try recovery.perform(session) { () throws(CommandError) in
             let known = try KnownMachines(in: dir)
