@@ -58,9 +58,11 @@ import Testing
         }
     }
 
-    @Test func theRootListsTheGlobalOptionsOnce() {
+    @Test func helpOptionsListsTheGlobalOptionsOnce() {
         let stage = CommandHarness()
-        stage.run(["--help"], atHost: false)
+        stage.run(["help", "options"], atHost: false)
+        #expect(HelpText.globalOptionsNote.contains("'martlet help options'"))
+        #expect((GlobalOptions.namesWithValue + ["--json"]).allSatisfy { stage.out.contains($0) })
         #expect(stage.out.contains("GLOBAL OPTIONS:\n  --host <addresses>"))
         #expect(stage.out.ranges(of: "--password-file").count == 1)
         for words in [["store", "--help"], ["help", "store", "put"], ["--json", "status", "-h"]] {
@@ -97,12 +99,11 @@ import Testing
         }
     }
 
-    @Test func completionsAreMadeForBashAndZsh() {
+    @Test func eachShellAcceptsItsCompletionScript() {
         let stage = CommandHarness()
-        for shell in ["bash", "zsh"] {
+        for shell in ["bash", "zsh", "fish"] {
             #expect(stage.run(["--generate-completion-script", shell], atHost: false) == 0)
-            #expect(stage.out.contains("keep-alive") && stage.out.contains("--from-key"))
-            #expect(stage.out.ranges(of: "--password-file").count > Self.verbs().count)
+            #expect(stage.out.contains("\(CompletingShell.request) \(shell)"))
             let script = stage.out
             Glibc.close(stage.file("out", Array(script.utf8)))
             guard let found = Tool.find(shell) else { continue }
@@ -113,13 +114,11 @@ import Testing
     @Test func manualPagesHaveEveryVerbAndNoMistake() throws {
         let pages = try ManPages.pages()
         let nouns = [
-            "health", "status", "top", "events", "dashboard", "webhook", "support-bundle",
-            "cluster", "machine",
-            "backup", "compose", "run", "ps", "unit", "volume", "image", "secret", "template",
-            "service", "dns", "ingress", "trace",
-            "firewall", "store",
-            "keys", "provision", "install", "cert",
-            "token", "update", "update-server", "release",
+            "cluster", "machine", "compose", "run", "unit", "secret", "image", "ingress", "ps",
+            "logs", "health", "dashboard", "status", "top", "events", "webhook", "support-bundle",
+            "update", "rollout", "provision", "release", "backup", "volume", "user", "role", "cert",
+            "service", "dns", "trace", "firewall", "install", "store", "keys", "token", "template",
+            "update-server",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }
         #expect(pages.map(\.name) == names)

@@ -14,7 +14,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("logs web", "journal"), ("journal web", "journal"), ("unit logs web", "journal"),
+        ("store user rm a", "delete"), ("journal web", "journal"), ("unit logs web", "journal"),
         ("list-units", "list"), ("unit list-units", "list"), ("list-machines", "list"),
         ("list-unit-files", "list-files"), ("unit list-unit-files", "list-files"),
         ("snapshot save f", "backup"), ("store snapshot save f", "backup"),
@@ -47,7 +47,7 @@ import Testing
 
     @Test func aSynonymHasOurHelp() {
         let stage = CommandHarness()
-        for words in [["logs", "--help"], ["help", "logs"]] {
+        for words in [["journal", "--help"], ["help", "journal"]] {
             #expect(stage.run(words, atHost: false) == 0)
             #expect(stage.out.contains("USAGE: martlet unit journal "))
         }
@@ -56,7 +56,7 @@ import Testing
     @Test(arguments: [
         ("get pods -A", "unit list"), ("get nodes", "machine list"), ("get svc", "service list"),
         ("get a", "store get"), ("describe pod web", "unit status"), ("describe", "unit status"),
-        ("describe node m1", "machine show"), ("rollout status web", "unit update"),
+        ("describe node m1", "machine show"), ("unit rollout status", "rollout"),
         ("rollout undo web", "unit revert"), ("defrag", "store compact"),
         ("store defrag", "store compact"), ("ssh m1", "machine shell"),
         ("snapshot", "store backup"), ("endpoint hashkv", "store digest"),
@@ -97,10 +97,12 @@ import Testing
             ("-n 5", 5, false), ("-n=5", 5, false), ("-nf 5", 5, true), ("-fn 5", 5, true),
         ] as [(String, UInt32, Bool)])
     func aValueMayBeJoinedToAShortOption(options: String, lines: UInt32, follow: Bool) throws {
-        for line in ["unit journal \(options) web", "--json logs web \(options)"] {
+        for line in ["unit journal \(options) web", "--json journal web \(options)"] {
             let verb = try #require(try parse(line) as? UnitJournalVerb)
             #expect(verb.lines == lines && verb.follow == follow && verb.unit == "web")
         }
+        let logs = try #require(try parse("--json logs web \(options)") as? LogsVerb)
+        #expect(logs.journal.lines == lines && logs.globalOptions.json)
     }
 
     @Test func onlyOurOwnShortOptionsAreSeparated() throws {

@@ -21,7 +21,8 @@ from harness import run_tests, select, until
 from loopback_ports import free_port
 
 sys.path.append(martlet_client._folder.name)
-import scheduler_pb2 as scheduler  # noqa: E402  made when the client was loaded
+import project_pb2 as project  # noqa: E402  made when the client was loaded
+import scheduler_pb2 as scheduler  # noqa: E402
 
 programs = sys.argv[1]
 LIMIT = 30
@@ -123,6 +124,17 @@ class House:
         done = self.run(*words, **variables)
         assert done.returncode in (1, 2) and re.search(why, done.stderr), f"{words}: {done}"
 
+    def complete(self, lines, **variables):
+        """What an interactive bash makes of each line when Tab is pressed at its end."""
+        keys = "source <(martlet --generate-completion-script bash)\n"
+        keys += "".join(f"martlet {line}\t\x01echo \n" for line in lines)
+        environment = {"MARTLET_HOST": f"unix:{self.store_socket}", "INPUTRC": "/dev/null", "HOME": self.folder,
+                       "PATH": f"{os.path.abspath(programs)}:{os.environ['PATH']}", **variables}
+        done = subprocess.run(["bash", "--norc", "-i"], input=keys, capture_output=True, text=True, timeout=LIMIT,
+                              cwd=self.folder, env=environment, start_new_session=True)
+        assert "martlet:" not in done.stderr and "password" not in done.stderr, done.stderr
+        return [line.split()[-1] for line in done.stdout.splitlines()]
+
     def write(self, name, text):
         path = os.path.join(self.folder, name)
         os.makedirs(os.path.dirname(path), exist_ok=True)
@@ -216,13 +228,43 @@ def folders_are_applied(house):
     until("it says why it waits", lambda: "no machine" in house.martlet("unit", "why", "web"))
 
 
+def bash_completes_names(house):
+    house.join("m1", "1" * 32)
+    house.join("x$(touch ran)", "2" * 32)
+    house.write("next.yaml", "services: {cache: {image: redis}}\n")
+    instance = martlet_client.catalog.Instance(service="legacy", machine="m1", address="10.0.0.7", port=80)
+    record = project.ProjectRecord(version=1, phase=project.DEPLOYED)
+    record.services.add(name="web", unit="shop:web.service")
+    volume = scheduler.VolumeRecord(name="data", namespace="shop", unit="shop:web.service", machine="m1")
+    with house.client() as client:
+        client.put(b"\0services/legacy/m1/a.service/80", instance.SerializeToString())
+        client.put(b"\0projects/shop:", record.SerializeToString())
+        client.put(b"\0volumes/shop:web.service/m1/0/data", volume.SerializeToString())
+    expected = {
+        "compose -p s": "shop",
+        "compose -p shop logs -f w": "web",
+        "compose -f next.yaml up c": "cache",
+        "compose -f nex": "next.yaml",
+        "service show l": "legacy",
+        "volume rm shop:d": "shop:data",
+        f"--host {house.host} volume move shop:data m": "m1",
+        "events --machine=m": "--machine=m1",
+        "machine show x": "x",
+        f"--host unix:{house.folder}/none.sock machine show m": "m",
+        "--user root machine show m": "m",
+    }
+    found = dict(zip(expected, house.complete(expected), strict=True))
+    assert found == expected, found
+    assert not os.path.exists(os.path.join(house.folder, "ran"))
+
+
 def owners_are_kept_apart(house):
     """One tenant neither sees nor changes what another has; who did what is on record."""
     house.martlet("store", "user", "add", "root:secret")
     house.martlet("store", "user", "grant-role", "root", "root")
     for tenant in ("shop", "mail"):
-        house.martlet("store", "role", "add", tenant, "--units-of", tenant)
-        house.martlet("store", "user", "add", f"{tenant}-dev:pw")
+        house.martlet("role", "add", tenant, "--units-of", tenant)
+        house.martlet("user", "add", f"{tenant}-dev:pw")
         house.martlet("store", "user", "grant-role", f"{tenant}-dev", tenant)
     house.martlet("store", "auth", "enable")
 
@@ -245,6 +287,16 @@ def owners_are_kept_apart(house):
         until("it is placed", lambda: b"" != work(house, f"{name}:web.service"))
         house.report(f"{name}:web.service", "m1", "active")
         assert "m1" in house.martlet("unit", "list", **tenant(name))
+    for name in ("shop", "mail"):
+        house.martlet("unit", "update", "web", "--file", house.write("new.service", WEB), "--no-block", **tenant(name))
+        until("it is listed", lambda: f"{name}:web.service" in house.martlet("rollout", **tenant(name)))
+    outside = {**tenant("shop"), "MARTLET_NAMESPACE": ""}
+    house.martlet("rollout", "pause", "shop:web", **outside)
+    house.refused("may not read", "rollout", "pause", "mail:web", **outside)
+    listed = json.loads(house.martlet("rollout", "--json", **tenant("shop")))
+    assert [(row["name"], row["state"]) for row in listed["rollouts"]] == [("shop:web.service", "paused")], listed
+    assert listed["denied"] == ["os", "cloud-config"], listed
+    assert house.complete(["rollout resume "], **tenant("shop")) == ["shop:web.service"]
     house.martlet("unit", "stop", "web", "--no-block", **tenant("shop"))
     # A full name needs no default namespace.
     house.martlet("unit", "destroy", "mail:web", "--yes", "--no-block", **{**tenant("mail"), "MARTLET_NAMESPACE": ""})
@@ -298,7 +350,7 @@ def new_house():
 
 
 def main():
-    tests = [old_tools_go_on, folders_are_applied, owners_are_kept_apart, nobody_breaks_it]
+    tests = [old_tools_go_on, folders_are_applied, bash_completes_names, owners_are_kept_apart, nobody_breaks_it]
     sys.exit(run_tests(select(tests, sys.argv[2:]), fixture=new_house))
 
 

@@ -248,7 +248,11 @@ def test_a_role_for_one_project_has_the_commands():
     martlet("store", "user", "grant-role", "daily", "daily")
     folder, user = project("team"), ("--user", "daily:opensesame")
     assert compose(folder, *user, "run", "app", "cat", "/run/secrets/key").stdout == "sesame"
-    compose(folder, *user, "up")
+    compose(folder, *user, "up", "--no-block")
+    assert "Compose deployment" in martlet(*user, "rollout", "status", "team").stdout
+    assert "rolls back by itself" in martlet(*user, "rollout", "pause", "team", code=1).stderr
+    assert "is deployed" in martlet(*user, "rollout", "follow", "team").stdout
+    martlet(*user, "--namespace", "team", "logs", "app")
     compose(folder, *user, "cp", "app:/run/secrets/key", folder / "copy")
     assert (folder / "copy").read_text() == "sesame"
     assert compose(folder, *user, "ls", "-q").stdout == "team\n"

@@ -6,7 +6,7 @@ from secure_cluster import WORKER, journal, main, martlet, operator
 
 ROOT = "/etc/martlet/templates"
 UNIT = "martlet-discovery@templates.service"
-V2_GRANT = "martlet store role grant ROLE read --tree --prefix /app"
+V2_GRANT = "martlet role grant ROLE read --tree --prefix /app"
 
 
 def logged(text):

@@ -161,13 +161,15 @@ def test_a_member_does_not_change_while_another_is_down():
 def test_a_rollout_can_be_paused_and_survives_the_leading_scheduler():
     apply(site("two"), "all", "--no-block")
     until("the worker has changed", lambda: sh("n4", "cat /etc/site") == "two", pause=0.25)
-    martlet("provision", "pause")
+    martlet("rollout", "pause")
     until("its wave has ended", lambda: not any(row["in_wave"] for row in rollout()["machines"]))
     assert "paused" in martlet("provision", "rollout", code=1).stderr and "one" in sites()
-    martlet("provision", "resume")
+    assert "'cloud-config' is paused" in martlet("rollout", "status").stdout
+    martlet("rollout", "resume")
     for name in ("n1", "n2", "n3"):
         sh(name, "systemctl restart martlet-scheduler")
-    assert "complete" in martlet("provision", "rollout", "--timeout", "5m").stdout and sites() == ["two"] * 4
+    assert "complete" in martlet("rollout", "follow", "cloud-config", "--timeout", "5m").stdout
+    assert sites() == ["two"] * 4
     martlet("provision", "rollback", "--machines", "all", "--soak", "1s")
     assert sites() == ["one"] * 4
 

@@ -211,7 +211,8 @@ def test_an_abort_withdraws_what_is_installed():
         lambda: "maintenance window" in martlet("update", "status", "--machine", "n4").stdout,
         patience=INSTALLATION,
     )
-    martlet("update", "abort")
+    assert "n4" in martlet("rollout").stdout
+    martlet("rollout", "abort")
     await_event("n4", "withdrew version 2")
     assert query("update", "status", "--machine", "n4")["slots"][1]["state"] == "empty"
     configure("n4", "")
@@ -237,11 +238,12 @@ def test_a_rollout_survives_its_cli_and_a_dead_holder_and_drops_no_request():
         martlet("update", "abort")
         rollout("2", "--no-block")
         until("a member has the lock", lambda: (query("status") or {}).get("reboot_locks"), INSTALLATION, pause=0.25)
-        martlet("update", "pause")
+        martlet("rollout", "pause")
         until("the lock is free", lambda: (query("status") or {}).get("reboot_locks") == [])
         assert "paused" in martlet("update", "rollout", code=1).stderr and query("status")["versions"]["1"] >= 3
-        martlet("update", "resume")
-        assert "complete" in martlet("update", "rollout", "--timeout", "10m").stdout
+        assert [(row["name"], row["state"]) for row in query("rollout")["rollouts"]] == [("os", "paused")]
+        martlet("rollout", "resume", "os")
+        assert "complete" in martlet("rollout", "follow", "--timeout", "10m").stdout
     assert traffic["requests"] > 1000 and traffic["failures"] == [], traffic
     assert versions() == {**dict.fromkeys(NODES, "2"), "n5": "1"}
     assert "no machine needs version 2" in plan(code=0)

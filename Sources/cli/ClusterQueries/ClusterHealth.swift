@@ -58,7 +58,7 @@ package struct ClusterHealth {
             guard denied.contains(where: { $0 != .network || hasNetwork }) else { return }
             gap =
                 "this user may \(isUsable ? "read only a part of" : "not read") the cluster's state; "
-                + "see 'martlet store role grant ROLE read --cluster-state'"
+                + "see 'martlet role grant ROLE read --cluster-state'"
             isUnreadable = !isUsable
         case .failure(let failure):
             (gap, isUnreadable) = ("cannot read the cluster's state: \(failure.message)", true)

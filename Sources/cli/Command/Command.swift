@@ -2,12 +2,13 @@
 ///
 /// One ArgumentParser tree, rooted at `Martlet`, defines parsing, help, shell completions and man
 /// pages. Its verbs are in the targets named `…Commands`, which compile in parallel. Only
-/// those that span them are here: `status`, `health`, and the verbs in Setup, which bring machines into a
-/// cluster over SSH and take them out of it.
+/// those that span them are here: `status`, `health`, `rollout`, and the verbs in Setup, which bring
+/// machines into a cluster over SSH and take them out of it.
 ///
 /// - `run` is the entry point. It takes the arguments, environment and terminal as parameters, so
 ///   tests run the whole program in their own process.
-/// - Every command accepts the global options (`GlobalOptions`); only the root's help lists them.
+/// - Every command accepts the global options (`GlobalOptions`); only `help options` lists them.
+/// - `Overview` is the first screen of help, and `ShellCompletion` answers the shells' scripts.
 /// - `CommandLookup` reports unknown subcommands, and `FamiliarCommands` maps those of etcdctl,
 ///   fleetctl and kubectl to ours.
 /// - `RemoteHost` runs services/takeover/host.sh on a machine, and `HostSurvey` checks machines with it.
@@ -15,7 +16,7 @@
 /// - `Founding` sets up the first members of a cluster, and `Growth` further machines.
 ///
 /// Imports: `CommandBase`, `ClusterQueries`, the targets of commands, the daemons' `…Config` targets,
-/// `Takeover`, `Membership`, `Daemon`, `Roff`, ArgumentParser.
+/// `ActiveRollouts`, `Takeover`, `Membership`, `Daemon`, `Roff`, ArgumentParser.
 /// Never: `RPC`, `Store`, `Raft`, a daemon's executable target.
 internal import ArgumentParser
 package import CommandBase
@@ -29,6 +30,11 @@ package enum Command {
         _ arguments: [String], _ terminal: Terminal, environment: [String: String],
         on loop: Loop = Loop()
     ) -> Int32 {
+        if let answer = ShellCompletion.answer(arguments, environment: environment, on: loop) {
+            terminal.print(answer)
+            terminal.flush()
+            return 0
+        }
         do throws(CommandError) {
             guard let verb = try parse(arguments, terminal, environment: environment) else {
                 terminal.flush()
@@ -56,6 +62,12 @@ package enum Command {
     static func parse(
         _ typed: [String], _ terminal: Terminal, environment: [String: String] = [:]
     ) throws(CommandError) -> (any Verb)? {
+        if typed.first == "help",
+            let topic = Overview.topic(CommandLookup.wordPositions(in: typed).map { typed[$0] })
+        {
+            terminal.print(topic)
+            return nil
+        }
         var arguments = FamiliarCommands.replacingSynonym(in: typed)
         if let first = CommandLookup.wordPositions(in: arguments).first,
             arguments[first] == "compose"

@@ -17,52 +17,61 @@ package struct Martlet: ParsableCommand {
             commandName: "martlet", abstract: "Manage a Martlet cluster.",
             usage: "martlet [<global options>] <subcommand>",
             discussion: """
-                Without --host or a config file, martlet connects to the cluster that this machine \
-                belongs to. Global options are accepted before or after any subcommand.
+                \(connectionNote)
 
                 EXAMPLES:
-                  # Check the health of the cluster
+                  # Turn three machines into a cluster
+                  martlet cluster create root@203.0.113.1 root@203.0.113.2 root@203.0.113.3
+                  # Deploy the Compose file in this directory, and look at it
+                  martlet compose up
+                  martlet ps
                   martlet health
-                  # Start a unit and follow its logs
-                  martlet unit start web.service
-                  martlet unit journal -f web.service
-                  # Write a key and read it back
-                  martlet store put greeting hello
-                  martlet store get greeting
+                  # List every command, and the global options
+                  martlet help all
+                  martlet help options
                 """,
             version: "martlet \(Program.version)", groupedSubcommands: groups)
     }
 
-    private static var groups: [CommandGroup] {
+    static let connectionNote = """
+        Without --host or a config file, martlet connects to the cluster that this machine \
+        belongs to. Global options are accepted before or after any subcommand.
+        """
+
+    /// In the order in which people need them. What comes from CoreOS and etcd stays last.
+    static var groups: [CommandGroup] {
         [
+            CommandGroup(name: "Create", subcommands: [ClusterNoun.self, MachineNoun.self]),
             CommandGroup(
-                name: "Cluster",
+                name: "Deploy",
                 subcommands: [
-                    HealthVerb.self, StatusVerb.self, ClusterTopVerb.self, EventsVerb.self,
-                    DashboardVerb.self, WebhookNoun.self, SupportBundleVerb.self,
-                    ClusterNoun.self, MachineNoun.self, BackupNoun.self,
+                    ComposeNoun.self, RunVerb.self, UnitNoun.self, SecretNoun.self, ImageNoun.self,
+                    IngressNoun.self,
                 ]),
             CommandGroup(
-                name: "Workload",
+                name: "Look",
                 subcommands: [
-                    ComposeNoun.self,
-                    RunVerb.self, ApplicationListVerb.self, UnitNoun.self, VolumeNoun.self,
-                    ImageNoun.self, SecretNoun.self,
-                    TemplateNoun.self,
+                    ApplicationListVerb.self, LogsVerb.self, HealthVerb.self, DashboardVerb.self,
+                    StatusVerb.self, ClusterTopVerb.self, EventsVerb.self, WebhookNoun.self,
+                    SupportBundleVerb.self,
                 ]),
             CommandGroup(
-                name: "Service discovery",
+                name: "Update",
                 subcommands: [
-                    ServiceNoun.self, DNSNoun.self, IngressNoun.self, TraceVerb.self,
-                    FirewallVerb.self,
+                    UpdateNoun.self, RolloutNoun.self, ProvisionNoun.self, ReleaseNoun.self,
                 ]),
-            CommandGroup(name: "Key-value store", subcommands: [StoreNoun.self, KeysNoun.self]),
+            CommandGroup(name: "Back up", subcommands: [BackupNoun.self, VolumeNoun.self]),
             CommandGroup(
-                name: "Setup and update",
+                name: "Control access", subcommands: [UserNoun.self, RoleNoun.self, CertNoun.self]),
+            CommandGroup(
+                name: "Inspect the network",
+                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self, FirewallVerb.self]),
+            CommandGroup(name: "Install by hand", subcommands: [InstallVerb.self]),
+            CommandGroup(
+                name: "From CoreOS and etcd",
                 subcommands: [
-                    ProvisionNoun.self, InstallVerb.self, CertNoun.self, TokenNoun.self,
-                    UpdateNoun.self,
-                    UpdateServerNoun.self, ReleaseNoun.self,
+                    StoreNoun.self, KeysNoun.self, TokenNoun.self, TemplateNoun.self,
+                    UpdateServerNoun.self,
                 ]),
         ]
     }
@@ -76,10 +85,15 @@ package struct Martlet: ParsableCommand {
 
     package init() {}
 
-    /// Runs `martlet` without a subcommand.
+    /// Runs `martlet` without a subcommand, which is a usage error.
     func perform(_ terminal: Terminal) throws(CommandError) {
         guard let folder = manPages else {
-            throw CommandLookup.missingSubcommand(CommandLookup.Match())
+            for line in Overview.firstScreen.split(
+                separator: "\n", omittingEmptySubsequences: false)
+            {
+                terminal.printError(String(line))
+            }
+            throw CommandError(.exited(2), "")
         }
         for page in try ManPages.pages() {
             if let reason = page.write(into: folder) { throw .failed(reason) }

@@ -49,7 +49,7 @@ final class KeySource {
         let word = isPlain && !path.isEmpty ? path : "'\(path.replacing("'", with: #"'\''"#))'"
         return
             "cannot read the \(isTree ? "v2" : "v3") keys under '\(path)' (\(refusal)); to allow "
-            + "it, run 'martlet store role grant ROLE read \(isTree ? "--tree " : "")--prefix "
+            + "it, run 'martlet role grant ROLE read \(isTree ? "--tree " : "")--prefix "
             + "\(word)', where ROLE is 'worker' for workers"
     }
 

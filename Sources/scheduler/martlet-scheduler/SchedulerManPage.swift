@@ -94,7 +94,7 @@ enum SchedulerManPage {
             unless they have a prefix of their own, and Secret= refers to that namespace's secrets.
             """,
             """
-            With authentication enabled, 'martlet store role add shop --units-of shop' creates a \
+            With authentication enabled, 'martlet role add shop --units-of shop' creates a \
             role that can view and change the units of that namespace, read their logs and run \
             commands in them. It can also list the machines. The store's audit log records who \
             changed which unit; see --audit in martlet-store(8).
@@ -108,9 +108,9 @@ enum SchedulerManPage {
             """,
         ],
         example: """
-            martlet store role add shop --units-of shop
-            martlet store user add alice
-            martlet store user grant-role alice shop
+            martlet role add shop --units-of shop
+            martlet user add alice
+            martlet user grant-role alice shop
             martlet unit start web.service --namespace shop --user alice
             """)
 
@@ -174,7 +174,7 @@ enum SchedulerManPage {
             'martlet unit journal', 'unit exec', 'unit status', 'machine shell' and 'top' connect \
             to the scheduler of the machine concerned, on its --listen port. The scheduler has no \
             user database. For logs, exec sessions and shells, the client writes a ticket to the \
-            store, which checks its permission ('martlet store role grant ROLE --machine-access \
+            store, which checks its permission ('martlet role grant ROLE --machine-access \
             journal|exec|shell') and records the request. The machine accepts each ticket once.
             """,
             """

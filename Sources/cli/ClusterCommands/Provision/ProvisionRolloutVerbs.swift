@@ -11,7 +11,8 @@ package struct ProvisionRolloutVerb: Verb {
         entry(
             "rollout",
             "Follow the rollout that 'apply --machines' or 'rollback --machines' has started.",
-            more: "The exit code is 0 only if the rollout is complete, or with --no-block.")
+            more: "The exit code is 0 only if the rollout is complete, or with --no-block.",
+            isHidden: true)
     }
 
     @Flag(help: "Show its state, and do not wait for it to end.") package var noBlock = false
@@ -32,8 +33,8 @@ package struct ProvisionPauseVerb: Verb {
         entry(
             "pause", "Pause the rollout of a cloud-config.",
             more:
-                "A machine that is on trial finishes. No other changes until 'martlet provision resume'."
-        )
+                "A machine that is on trial finishes. No other changes until 'martlet rollout resume'.",
+            isHidden: true)
     }
 
     @OptionGroup package var globalOptions: GlobalOptions
@@ -51,7 +52,7 @@ package struct ProvisionResumeVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "resume", "Continue the paused or halted rollout of a cloud-config.",
-            more: "To follow it again, run 'martlet provision rollout'.")
+            more: "To follow it again, run 'martlet rollout follow'.", isHidden: true)
     }
 
     @Option(
@@ -75,8 +76,8 @@ package struct ProvisionAbortVerb: Verb {
         entry(
             "abort", "End the rollout of a cloud-config.",
             more:
-                "A machine that is on trial reverts. Those that are done keep the change, unless --roll-back is given."
-        )
+                "A machine that is on trial reverts. Those that are done keep the change, unless --roll-back is given.",
+            isHidden: true)
     }
 
     @Flag(help: "Return the changed machines to their previous cloud-config.") package

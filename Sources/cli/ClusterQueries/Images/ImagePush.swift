@@ -182,7 +182,7 @@ package final class ImagePush {
         guard snapshot.denied.isEmpty else {
             throw .failed(
                 "cannot \(what): permission denied. A namespace's role gets it from "
-                    + "'martlet store role grant ROLE --units-of NAMESPACE'")
+                    + "'martlet role grant ROLE --units-of NAMESPACE'")
         }
         return snapshot.view.pushedImages
     }

@@ -22,7 +22,9 @@ enum CommandLookup {
             match = Match(command: next, path: "\(match.path) \(word)")
         }
         // The root command has options of its own, such as --generate-completion-script.
-        guard hasSubcommands(match.command), !words.isEmpty, !isHelpRequest(arguments) else {
+        guard hasSubcommands(match.command), !words.isEmpty, !isHelpRequest(arguments),
+            match.command.configuration.defaultSubcommand == nil
+        else {
             return match
         }
         throw missingSubcommand(match)
@@ -78,7 +80,7 @@ enum CommandLookup {
             .map { $0._commandName }
     }
 
-    private static func subcommand(
+    static func subcommand(
         _ word: String, of command: any ParsableCommand.Type
     ) -> (any ParsableCommand.Type)? {
         command.configuration.subcommands.first {
@@ -88,12 +90,13 @@ enum CommandLookup {
 
     // MARK: Errors
 
-    static func missingSubcommand(_ match: Match) -> CommandError {
+    private static func missingSubcommand(_ match: Match) -> CommandError {
         .usage("'\(match.path)' needs a subcommand: \(choices(match))")
     }
 
     private static func choices(_ match: Match) -> String {
-        "\(names(of: match.command).joined(separator: ", ")). Try '\(match.path) --help'"
+        let help = match.command == Martlet.self ? "martlet help all" : "\(match.path) --help"
+        return "\(names(of: match.command).joined(separator: ", ")). Try '\(help)'"
     }
 
     private static func unknown(

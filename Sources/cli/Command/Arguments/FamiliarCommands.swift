@@ -1,11 +1,12 @@
-/// Commands that users know from etcdctl, fleetctl, systemctl and kubectl.
+/// Commands that users know from etcdctl, fleetctl, systemctl and kubectl, or from earlier releases.
 ///
 /// A synonym does the same job with the same arguments as one of our commands, and runs it. Any
 /// other familiar command gets a hint and exits with 2. Neither appears in help or completions.
 enum FamiliarCommands {
     /// The words after `martlet`, and the words that replace them. No entry is a prefix of another.
     static let synonyms: KeyValuePairs<String, String> = [
-        "logs": "unit journal",
+        "store user": "user",
+        "store role": "role",
         "journal": "unit journal",
         "unit logs": "unit journal",
         "list-units": "unit list",
@@ -61,8 +62,21 @@ enum FamiliarCommands {
         (["rollout undo", "unit rollout undo"], "Use 'martlet unit revert'"),
         (["rollout restart", "unit rollout restart"], "Use 'martlet unit restart'"),
         (
-            ["rollout", "unit rollout"],
-            "Use 'martlet unit update' for a rolling update, and 'martlet unit revert' to roll back"
+            ["unit rollout"],
+            "Use 'martlet unit update' for a rolling update, and 'martlet rollout' to control it"
+        ),
+        (
+            ["rm", "remove"],
+            "Say what to remove, as in 'martlet unit rm', 'martlet volume rm' or 'martlet compose down'"
+        ),
+        (
+            ["cluster rm", "cluster remove"],
+            "Use 'martlet machine retire' for a machine that runs, or 'martlet machine rm' for one that is gone"
+        ),
+        (["rollout rm", "rollout remove"], "Use 'martlet rollout abort'"),
+        (
+            ["restore"],
+            "Use 'martlet volume restore' for one application's data, or 'martlet backup restore' for a lost cluster"
         ),
         (
             ["ssh", "machine ssh", "unit ssh"],
@@ -122,7 +136,8 @@ enum FamiliarCommands {
         case ("--cacert", _): "Use --ca"
         case ("--rev", _): "Use --revision"
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
-        case ("--since", "martlet unit journal"): "There is no time filter; use --lines"
+        case ("--since", "martlet unit journal"), ("--since", "martlet logs"):
+            "There is no time filter; use --lines"
         case ("--no-recreate", "martlet compose up"):
             "Only changed services restart; 'martlet compose start' changes none"
         case ("--abort-on-container-exit", "martlet compose up"),

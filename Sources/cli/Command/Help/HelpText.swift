@@ -1,17 +1,19 @@
 internal import ArgumentParser
 internal import CommandBase
 
-/// The output of `--help`. Only the root command lists the global options.
+/// The output of `--help`. Only `martlet help options` lists the global options.
 enum HelpText {
     static let globalOptionsNote =
-        "Run 'martlet --help' for global options such as --host and --json."
+        "Run 'martlet help options' for global options such as --host and --json."
 
     static func render(_ command: any ParsableCommand.Type, includeHidden: Bool) -> String {
         let message = {
             Martlet.helpMessage(
                 for: command, includeHidden: includeHidden, columns: CommandBase.Limits.columns)
         }
-        guard command != Martlet.self else { return message() }
+        guard command != Martlet.self else {
+            return includeHidden ? message() : Overview.firstScreen
+        }
         var lines = GlobalOptions.hidden(in: message).split(
             separator: "\n", omittingEmptySubsequences: false)
         while lines.last == "" { lines.removeLast() }

@@ -206,8 +206,8 @@ package final class CommandContext {
             case .memberNotFound: return "Try 'martlet store member list'"
             case .unauthenticated: return "Authenticate with --user or MARTLET_USER"
             case .notPermitted: return "Try 'martlet store auth status'"
-            case .userNotFound: return "Try 'martlet store user list'"
-            case .roleNotFound: return "Try 'martlet store role list'"
+            case .userNotFound: return "Try 'martlet user list'"
+            case .roleNotFound: return "Try 'martlet role list'"
             case .quotaExceeded: return "Try 'martlet store quota list'"
             case .membershipBusy: return "Try again when that change has finished"
             default: return nil

@@ -164,7 +164,7 @@ package struct MachineShellVerb: Verb {
             "shell", "Run a shell or a command on a machine, as root.",
             more: """
                 The machine's martlet-scheduler runs the command, so you need no account there. \
-                The store authorizes the call ('martlet store role grant ROLE --machine-access shell') and \
+                The store authorizes the call ('martlet role grant ROLE --machine-access shell') and \
                 records it in its audit log. A scheduler started with --user runs the command as \
                 its own user. On a terminal, press Ctrl-] three times to disconnect.
                 """)

@@ -19,7 +19,7 @@ extension CommandContext {
     }
 
     /// Waits until all instances are updated, or the update pauses, stops or is rolled back.
-    fileprivate func waitForRollout(_ change: UnitChange) throws(CommandError) {
+    func waitForRollout(_ change: UnitChange) throws(CommandError) {
         let scope = try scope(of: [change.name])
         var wait = RolloutWait(change, timeout: globalOptions.timeout?.span, at: loop.now)
         let display = WaitDisplay(self)

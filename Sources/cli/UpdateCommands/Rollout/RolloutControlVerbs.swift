@@ -13,8 +13,8 @@ package struct UpdatePauseVerb: Verb {
         entry(
             "pause", "Pause the rollout.",
             more:
-                "A machine that is already rebooting finishes. No other reboots until 'martlet update resume'."
-        )
+                "A machine that is already rebooting finishes. No other reboots until 'martlet rollout resume'.",
+            isHidden: true)
     }
 
     @OptionGroup package var globalOptions: GlobalOptions
@@ -33,7 +33,7 @@ package struct UpdateResumeVerb: Verb {
     package static var configuration: CommandConfiguration {
         entry(
             "resume", "Continue a paused or halted rollout.",
-            more: "To follow it again, run 'martlet update rollout'.")
+            more: "To follow it again, run 'martlet update rollout'.", isHidden: true)
     }
 
     @Option(
@@ -59,8 +59,8 @@ package struct UpdateAbortVerb: Verb {
         entry(
             "abort", "End the rollout.",
             more:
-                "A machine that is already rebooting finishes. One that has only installed the release withdraws it."
-        )
+                "A machine that is already rebooting finishes. One that has only installed the release withdraws it.",
+            isHidden: true)
     }
 
     @Flag(help: "Roll the updated machines back.") package var rollBack = false

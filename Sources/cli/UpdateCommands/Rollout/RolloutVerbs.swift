@@ -94,7 +94,7 @@ package struct UpdateRolloutVerb: Verb {
                 The files go to one machine, and the others fetch them from each other. One worker and one \
                 follower go first. Each wave is drained, rebooted and judged by the applications before \
                 the next. If the release fails on one machine, all are rolled back. The machines carry on if this command ends; the exit code is 0 only \
-                if it has seen the rollout complete.
+                if it has seen the rollout complete. 'martlet rollout' pauses, resumes and aborts it.
                 """)
     }
 
@@ -116,7 +116,7 @@ package struct UpdateRolloutVerb: Verb {
             return try follow(session)
         }
         if ["pause", "resume", "abort"].contains(word) {
-            throw .usage("did you mean 'martlet update \(word)'?")
+            throw .usage("did you mean 'martlet rollout \(word)'?")
         }
         let files = try RolloutFlags.bundles(release)
         let plan = try flags.plan(word, files.first, rebootTimeout: rebootTimeout?.span, session)

@@ -178,7 +178,7 @@ final class Sessions {
         case .notPermitted?:
             Refusal(
                 403,
-                "this user may not read the cluster's state; see 'martlet store role grant ROLE read --cluster-state'"
+                "this user may not read the cluster's state; see 'martlet role grant ROLE read --cluster-state'"
             )
         case nil, .noLeader?: Refusal(503, "cannot ask the store: \(failure.message)")
         default: Refusal(401, "wrong user name or password")
