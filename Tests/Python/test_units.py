@@ -244,6 +244,8 @@ def bash_completes_names(house):
         "compose -p s": "shop",
         "compose -p shop logs -f w": "web",
         "compose -f next.yaml up c": "cache",
+        "compose -f next.yaml up --scale c": "cache=",
+        "compose -p shop cp w": "web:",
         "compose -f nex": "next.yaml",
         "service show l": "legacy",
         "volume rm shop:d": "shop:data",

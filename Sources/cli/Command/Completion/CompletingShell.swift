@@ -18,6 +18,7 @@ enum CompletingShell: String, CaseIterable {
                 mapfile -t answer < <("${1/#\~/$HOME}" \#(Self.request) bash "${COMP_LINE:0:COMP_POINT}" "$2" </dev/null 2>/dev/null)
                 COMPREPLY=("${answer[@]:1}")
                 [[ ${answer[0]-} != files ]] || compopt -o default 2>/dev/null
+                [[ ${COMPREPLY[0]-} != *[:=] ]] || compopt -o nospace 2>/dev/null
                 return 0
             }
             complete -F _martlet martlet
@@ -33,7 +34,9 @@ enum CompletingShell: String, CaseIterable {
                     _files
                 else
                     shift answer
-                    _describe -V martlet answer
+                    local -a suffix
+                    [[ $answer[1] != *[:=] ]] || suffix=(-S '')
+                    _describe -V martlet answer "${suffix[@]}"
                 fi
             }
             if [[ $funcstack[1] == _martlet ]]; then _martlet "$@"; else compdef _martlet martlet; fi
@@ -45,7 +48,9 @@ enum CompletingShell: String, CaseIterable {
                 set -l line (commandline -cp | string collect)
                 set -l answer (command $program \#(Self.request) fish "$line" </dev/null 2>/dev/null)
                 if test "$answer[1]" = files
-                    __fish_complete_path (commandline -ct)
+                    set -l word (commandline -ct)
+                    set -l option (string match -r -- '^--[^=]*=' "$word")
+                    printf '%s\n' "$option"(__fish_complete_path (string replace -r -- '^--[^=]*=' '' "$word"))
                 else
                     string join \n -- $answer[2..]
                 end

@@ -83,7 +83,19 @@ struct ShellCompletion {
 
     private func values(of argument: JSON) -> [Candidate]? {
         if let values = argument["allValues"]?.items { return values.map { ($0.text ?? "", "") } }
-        guard let kind = NameKind(of: argument, in: line.path) else { return nil }
-        return NameLookup(line, environment, on: loop).names(of: kind).map { ($0, "") }
+        let lookup = NameLookup(line, environment, on: loop)
+        switch (line.path.joined(separator: " "), argument.label) {
+        case ("compose up", "--scale"):
+            return lookup.names(of: .declaredService).map { ($0 + "=", "") }
+        case ("compose cp", "<source>"), ("compose cp", "<destination>"):
+            // Either may be a local path, so a service is offered only once its name is begun.
+            guard NameLookup.isPlain(line.current), !line.current.contains("/") else { return nil }
+            let begun = lookup.names(of: .deployedService).filter { $0.hasPrefix(line.current) }
+            return begun.isEmpty ? nil : begun.map { ($0 + ":", "") }
+        default:
+            return NameKind(of: argument, in: line.path).map {
+                lookup.names(of: $0).map { ($0, "") }
+            }
+        }
     }
 }

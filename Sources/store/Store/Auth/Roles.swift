@@ -68,7 +68,7 @@ extension Store {
         guard record.permissions.contains(where: { $0.isOfSame(as: permission) }) else {
             throw .invalid(
                 "role '\(request.name)' has no permission that matches exactly; list its "
-                    + "permissions with 'martlet store role get \(request.name)'")
+                    + "permissions with 'martlet role get \(request.name)'")
         }
         record.permissions.removeAll { $0.isOfSame(as: permission) }
         precondition(
