@@ -81,6 +81,7 @@ extension TestCluster {
         #expect(rollouts[0].waiting == "'m1' to reboot" && rollouts[0].note == nil)
         #expect(rollouts[1].progress == "0 of 1 machine updated")
         #expect(rollouts[1].note?.hasSuffix("'martlet rollout resume cloud-config'") == true)
+        #expect(rollouts[3].waiting == "its instances to restart")
         #expect(rollouts[2].progress == "0 of 2 services done")
         #expect(rollouts[2].waiting.hasPrefix("db: ") && !rollouts[2].waiting.contains("web"))
     }
@@ -178,8 +179,10 @@ extension TestCluster {
         for control in [RolloutControl.pause, .resume(skipping: [])] {
             #expect(cluster.refusal(control).contains("'web@1.service' failed. Roll it back"))
         }
-        try cluster.startUpdate(of: "web@.service", .stopped, before: newFile)
-        #expect(cluster.refusal(.rollBack).contains("'martlet unit update web@.service --file"))
+        for before in [newFile, ""] {
+            try cluster.startUpdate(of: "web@.service", .stopped, before: before)
+            #expect(cluster.refusal(.rollBack).contains("'martlet unit update web@.service --file"))
+        }
     }
 
     @Test(

@@ -41,7 +41,7 @@ extension ActiveRollout {
                     + waysOut + pause)
         case .rollBack:
             guard canRollBack else {
-                throw .failed("\(refusal): it is returning to its last good file. \(waysOut)")
+                throw .failed("\(refusal): it has no other good file to return to. \(waysOut)")
             }
             return try .revert(unit, record)
         }

@@ -40,7 +40,7 @@ package struct ActiveRollout: Equatable {
     package private(set) var waiting = ""
     /// Why it is paused, halted or rolling back; empty if there is no more to say.
     package private(set) var reason = ""
-    /// False for a rolling update that is itself the return to the last good file.
+    /// False for a rolling update that has no earlier good file, or is itself the return to it.
     private(set) var canRollBack = true
 
     /// `time` counts from 1970.
@@ -75,7 +75,7 @@ package struct ActiveRollout: Equatable {
     /// The unit's own record says whether it is paused, because the leader's follows it with a delay.
     init(unit: UnitName, _ record: RolloutRecord, in view: ClusterView, seesUnits: Bool) {
         (subject, name, what) = (.unit(unit, record), unit.description, "rolling update")
-        canRollBack = view.canRevert(name)
+        canRollBack = view.canRevert(name) && !record.before.isEmpty
         let instances = RolloutProgress(of: unit, record.hash, view)
         if seesUnits { progress = "\(instances.summary) updated" }
         let desired = view.desiredStates[name]
@@ -87,6 +87,7 @@ package struct ActiveRollout: Equatable {
             hold(.paused, "the canaries are healthy")
         } else {
             waiting = instances.unhealthy.map { "the health check of '\($0)'" } ?? record.reason
+            if waiting.isEmpty { waiting = "its instances to restart" }
         }
     }
 
