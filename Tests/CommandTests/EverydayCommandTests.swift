@@ -125,7 +125,7 @@ private func command(_ line: String) throws -> any ParsableCommand.Type {
     }
 
     private func startUpdate() {
-        let desired = UnitWish(text: "[Service]\nExecStart=/bin/b\n", target: .launched)
+        let desired = DesiredUnitRecord(text: "[Service]\nExecStart=/bin/b\n", target: .launched)
         let record = RolloutRecord(before: "[Service]\nExecStart=/bin/a\n", hash: desired.hash)
         stage.store.set(SystemKeys.units + Array("web.service".utf8), desired.encoded)
         stage.store.set(SystemKeys.rollouts + Array("web.service".utf8), record.encoded)

@@ -18,13 +18,14 @@ from harness import ROOT
 
 # manual.py has the first line's places, tour.py `up`, guides.py `cluster`, and takeover.py `debian`.
 PLACES = ("m1", "m2", "m3", "w1", "m4", "admin", "all", "host") + ("up", "cluster", "debian")
-# What differs from one run to the next: IDs, months, amounts with their units, and the result of an election.
+# What differs from one run to the next: IDs, months, amounts with their units, placements and elections.
 VARYING = [
-    (r"\b[0-9a-f]{8,}\b", "0"),
+    (r"\b[0-9a-f]{7,}\b", "0"),
     (r"\b(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) \d", "0 0"),
-    (r"\d+(\.\d+)?( ?([kKMG]i?B|B|bytes|ms|s|m|h|d|seconds?|minutes?)\b)?", "0"),
+    (r"\d+(\.\d+)?( ?([kKMG]i?B|B|bytes|ms|s|m|min|h|d|seconds?|minutes?)\b)?", "0"),
     (r"\s+", " "),
     (r"0( 0)+", "0"),
+    (r"(n0, ?)+", ""),
     (r"\b(leader|follower)\b", "voter"),
 ]
 

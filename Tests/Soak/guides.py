@@ -24,9 +24,10 @@ from volume_copies import home, next_standby, states
 VOLUME = "shop_pgdata"
 HOOKS = FOLDER / "hooks.jsonl"
 REAL_NAMES = {
-    "192.0.2.": "10.99.0.",
     "https://chat.example.org": f"http://{acme.BRIDGE}:8101",
     "https://monitor.example.org": f"http://{acme.BRIDGE}:8102",
+    "https://s3.example.org": bucket.ENDPOINT,
+    "192.0.2.": "10.99.0.",
     "/home/you": str(FOLDER),
 }
 DEPLOYMENT = """\

@@ -18,6 +18,10 @@ from compose_site import DOMAIN, SHOP
 from nodes import collect, needs, run_tests, select, until
 from rented_machines import HOME, SLOW_STORE, VM, WORKSTATION, command, martlet, rent, run, sh, vm
 
+# isort: split
+# nodes.py has put its folder on the path.
+from manual_pages import Pending
+
 HOSTS = ["root@10.99.0.1", "admin@10.99.0.2", "root@10.99.0.3"]
 CREATE = ["cluster", "create", *HOSTS, *SLOW_STORE, "--yes"]
 STATIC = """
@@ -55,16 +59,19 @@ def setup(kit):
 
 
 def interrupt(at, when=lambda: True):
-    """Kills the command and its ssh when a machine has reached this step."""
+    """Kills the command and its ssh when a machine has reached this step. Returns what it has printed."""
+    said = ""
     words = command("martlet", *CREATE)
     with subprocess.Popen(
         words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True
     ) as cli:
         for line in cli.stderr:
             print(line, end="", flush=True)
+            said += line
             if f": {at}" in line:
                 until("the step has had its effect", when, 300, pause=2)
-                return os.killpg(cli.pid, signal.SIGKILL)
+                os.killpg(cli.pid, signal.SIGKILL)
+                return said
     raise AssertionError(f"it has ended before '{at}'")
 
 
@@ -91,11 +98,13 @@ def test_a_reboot_from_memory_returns_to_the_old_system():
 
 
 def test_the_command_is_killed_at_each_step_and_run_again():
-    for step in ("writing its disk", "booting from its disk", "joining"):
-        interrupt(step)
+    said = "".join(interrupt(step) for step in ("writing its disk", "booting from its disk", "joining"))
     done = martlet(*CREATE)
     print(done.stderr + done.stdout, flush=True)
     assert "The cluster is healthy, with 3 machines" in done.stdout
+    guide = Pending("debian").take("cluster", "create")
+    assert guide.commands()[0].line == f"martlet cluster create {' '.join(HOSTS)}".replace("10.99.0.", "192.0.2.")
+    guide.run(lambda *_: (said + done.stderr + done.stdout).replace("10.99.0.", "192.0.2."))
     assert len(json.loads(martlet("store", "member", "list", "--json").stdout)["members"]) == 3
 
 

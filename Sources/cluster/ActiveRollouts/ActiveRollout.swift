@@ -68,7 +68,7 @@ package struct ActiveRollout: Equatable {
         let lines = DeploymentProgress(of: project, record, view).lines
         progress = "\(lines.count(where: \.isDone)) of \(counted(lines.count, "service")) done"
         let open = lines.filter { !$0.isDone }
-        let begun = open.filter { $0.state != "waiting" }
+        let begun = open.filter { $0.state != .waiting }
         waiting = (begun.isEmpty ? open : begun).map(\.text).joined(separator: ", ")
     }
 
@@ -76,7 +76,7 @@ package struct ActiveRollout: Equatable {
     init(unit: UnitName, _ record: RolloutRecord, in view: ClusterView, seesUnits: Bool) {
         (subject, name, what) = (.unit(unit, record), unit.description, "rolling update")
         canRollBack = view.canRevert(name) && !record.before.isEmpty
-        let instances = RolloutProgress(of: unit, record.hash, view)
+        let instances = RollingUpdateProgress(of: unit, record.hash, view)
         if seesUnits { progress = "\(instances.summary) updated" }
         let desired = view.desiredStates[name]
         if record.phase == .stopped {
