@@ -100,7 +100,7 @@ def setup():
     (FOLDER / "cluster").symlink_to("martlet-cluster")
     acme.start("10.99.0.2")
     os.environ["CURL_HOME"] = str(FOLDER)
-    (FOLDER / ".curlrc").write_text(f"connect-to = ::10.99.0.2:\ncacert = {acme.ROOT}\nno-progress-meter\n")
+    (FOLDER / ".curlrc").write_text(f'connect-to = "::10.99.0.2:"\ncacert = {acme.ROOT}\nno-progress-meter\n')
 
 
 def test_cluster():
