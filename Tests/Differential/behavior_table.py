@@ -48,7 +48,8 @@ def test_every_case_has_one_answer():
 
 
 def test_the_manual_lists_the_known_differences():
-    section = (ROOT / "docs/reference/compose.md").read_text().split("\n## Differences from Docker\n")[1].split("\n#")[0]
+    page = (ROOT / "docs/reference/compose.md").read_text()
+    section = page.split("\n## Differences from Docker\n")[1].split("\n#")[0]
     listed = set(re.findall(r"`(\w+)`", " ".join(re.findall(r"^\|([^|]*)\|", section, re.MULTILINE))))
     known = {bare(key) for case in ALL if case.differs is not None for key in case.keys}
     assert listed == known | IGNORED, listed ^ (known | IGNORED)

@@ -109,7 +109,8 @@ def address(name):
 
 
 def test_a_block_without_a_marker_is_refused(package):
-    for text in ("```sh\ntrue\n```", "```\ntrue\n```", "<!-- test: a on w1 -->\n\n  ```bash\n  true\n  ```", "```text\n$ true\n```"):
+    unmarked = ["```sh\ntrue\n```", "```\ntrue\n```", "<!-- test: a on w1 -->\n\n  ```bash\n  true\n  ```"]
+    for text in [*unmarked, "```text\n$ true\n```"]:
         try:
             parse("example", text)
         except AssertionError:

@@ -71,11 +71,10 @@ class Terminal:
 
 
 def test_the_readme_leads_to_a_site_and_a_rollback(terminal):
-    _, up, site, _, broken, last_site, health = terminal.step(README, "tour", failing=4)
+    _, up, _, broken, site, health = terminal.step(README, "tour", failing=3)
     assert "https://shop.localhost/" in up
-    assert "Hello from the shop" in site
     assert "No module named 'jsno'" in broken
-    assert "Hello from the shop" in last_site
+    assert "Hello from the shop" in site
     assert "no problems" in health
     assert "shop_pgdata" in terminal.enter("martlet compose down")
 
@@ -90,7 +89,6 @@ def test_a_unit_a_key_and_the_dashboard_work(terminal):
 
 
 def test_getting_started_deploys_the_project(terminal):
-    terminal.enter("martlet compose down --volumes --yes && cp ../../Tests/Application/images/web/server.py images/web")
     terminal.return_to_repository()
     terminal.step(GETTING_STARTED, "deploy")
     site, row = terminal.step(GETTING_STARTED, "visit")

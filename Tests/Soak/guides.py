@@ -181,8 +181,8 @@ def test_network():
     step("network", "services")
     add_to_project("network", "ports.yaml")
     assert "6379" in step("network", "firewall")[-1]
-    ping = "for n in 1 2 3; do timeout 5 bash -c \"exec 3<>/dev/tcp/10.99.0.$n/6379; echo PING >&3; head -n1 <&3\"; done"
-    assert "PONG" in rig("outside", "sh", "-c", ping, check=False).stdout
+    ping = "exec 3<>/dev/tcp/10.99.0.$0/6379 && echo PING >&3 && head -n 1 <&3"
+    assert any("PONG" in rig("outside", "timeout", "5", "bash", "-c", ping, at, check=False).stdout for at in "123")
     validate("network", "firewall-config.yaml")
     step("network", "trace")
 
