@@ -16,8 +16,8 @@ import re
 
 from harness import ROOT
 
-# manual.py has the first line's places, tour.py `up`, guides.py `cluster`, and takeover.py `debian`.
-PLACES = ("m1", "m2", "m3", "w1", "m4", "admin", "all", "host") + ("up", "cluster", "debian")
+# "The manual's commands" in docs/development/testing.md names the test of each.
+PLACES = ("m1", "m2", "m3", "w1", "m4", "admin", "all", "host", "up", "cluster", "debian", "docker")
 # What differs from one run to the next: IDs, months, amounts with their units, placements and elections.
 VARYING = [
     (r"\b[0-9a-f]{7,}\b", "0"),

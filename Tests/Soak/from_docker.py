@@ -4,10 +4,10 @@ The Docker host is the node n1, so the engine and its socket exist only in that 
 """
 
 import json
-import re
 import subprocess
 
 from image_nodes import main
+from manual_pages import Pending
 from nodes import ROOT, cached, copy_folder, node, write
 from releases import FOLDER, cluster, query
 
@@ -61,8 +61,8 @@ def setup():
 def test_the_steps_of_the_manual_keep_every_row():
     before = sql("docker compose", SUMMARY)
     assert before.startswith("50000|")
-    for step in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "from-docker.md").read_text(), re.DOTALL):
-        print(step, host(f"exec 2>&1; {step}"), flush=True)
+    for block in Pending("docker").blocks["from-docker"]:
+        print(*block.run(lambda _, command: host(f"exec 2>&1; {command.line}")), sep="\n", flush=True)
     assert sql("martlet compose", SUMMARY) == before
     assert host("martlet compose exec -T db cat /uploads/a </dev/null") == "picture"
     assert {row["machine"] for row in query("volume", "list")} == {"n2"}
