@@ -66,7 +66,8 @@ def run_block(block, home, directory, real_names, failing=None):
 
     def one(index, command):
         script = "\n".join([*lines, translate(command.line, real_names.items())])
-        words = [RIG, "outside", "env", f"--chdir={directory}", f"HOME={home}", "bash", "-c", script]
+        variables = [f"HOME={home}", f"CURL_HOME={home}"]
+        words = [RIG, "outside", "env", f"--chdir={directory}", *variables, "bash", "-c", script]
         printed = enter(words, command, int(index == failing))
         if command.line.startswith("cd "):
             lines.append(command.line)

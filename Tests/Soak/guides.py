@@ -3,7 +3,6 @@
 The tests run in order. Each checks the effects of one guide; manual_pages.py compares the output that it shows.
 """
 
-import concurrent.futures
 import json
 import os
 import subprocess
@@ -99,7 +98,6 @@ def setup():
     ssh_hosts.operator("cluster", "create", *(f"core@10.99.0.{number}" for number in (1, 2, 3)), "--yes")
     (FOLDER / "cluster").symlink_to("martlet-cluster")
     acme.start("10.99.0.2")
-    os.environ["CURL_HOME"] = str(FOLDER)
     (FOLDER / ".curlrc").write_text(f'connect-to = "::10.99.0.2:"\ncacert = {acme.ROOT}\nno-progress-meter\n')
 
 
@@ -276,12 +274,13 @@ def test_provisioning():
 def test_updates():
     (PROJECT / "martlet-2.update").symlink_to(bundle("2"))
     next_standby(VOLUME)
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        rollout = pool.submit(step, "updates", "rollout")
-        until("a machine is updated", lambda: rollout.done() or "2" in (query("status") or {}).get("versions", {}), 900)
-        rollout.result() if rollout.done() else step("updates", "control")
-        rollout.result()
+    step("updates", "rollout")
     assert query("status")["versions"] == {"2": 3} and rows() == ["first"]
+    martlet("update", "rollout", bundle("1"), "--allow-downgrade", "--no-block", "--yes")
+    assert "paused" in step("updates", "control")[1]
+    martlet("rollout", "abort", "--roll-back", "--yes")
+    until("it has ended", lambda: "nothing is rolling out" in martlet("rollout", code=None).stdout, 600)
+    assert query("status")["versions"] == {"2": 3}
     validate("updates", "source-config.yaml")
 
 
