@@ -6,8 +6,14 @@ import Wire
 @Suite struct DatagramRoutesTests {
     private var cluster = NetworkCluster(machines: 3)
 
-    private func isStale(_ destination: String, _ target: String) throws -> Bool {
+    private func isStale(
+        _ destination: String, _ target: String, isEstablished: Bool = false, silent: String? = nil
+    ) throws -> Bool {
         var host = cluster.host("m1")
+        let peers = try #require(host.tunnel).peers
+        let answers = peers.filter { $0.name != silent }
+            .map { PeerMonitor.Probe($0.subnet.gateway, isLarge: true) }
+        for _ in 0..<5 { _ = host.monitor.round(peers, answers: Set(answers)) }
         _ = host.facts.read(links: #"[{"mtu":1500,"addr_info":[{"local":"192.168.0.1"}]}]"#)
         host.facts.read(
             netavark: """
@@ -20,7 +26,7 @@ import Wire
             return DatagramRoutes.End(IPv4Address(parts[0])!, UInt16(parts[1])!)
         }
         return host.serviceForwarding(try #require(host.tunnel)).datagrams.isStale(
-            sentTo: ends[0], deliveredTo: ends[1])
+            sentTo: ends[0], deliveredTo: ends[1], isEstablished: isEstablished)
     }
 
     @Test mutating func aFlowToAnUndeclaredPortEndsWithItsInstance() throws {
@@ -32,6 +38,22 @@ import Wire
         // Another service takes over the container's address.
         cluster.run("other", "other.service", on: "m2")
         #expect(try isStale(sink, "10.24.17.9:8125") && !isStale(sink, "10.24.18.9:8125"))
+    }
+
+    @Test mutating func aConnectionEndsOnlyWhenItsInstanceHasLeftAndItsMachineIsSilent() throws {
+        let old = cluster.run("db", "db.service", on: "m2")
+        let db = cluster.address("db") + ":5432"
+        func isReset(silent: String?) throws -> Bool {
+            try isStale(db, "10.24.17.9:5432", isEstablished: true, silent: silent)
+        }
+        // The only instance is still registered, so the connection may outlast a partition.
+        #expect(try !isReset(silent: "m2"))
+        cluster.put(old, nil)
+        #expect(try isReset(silent: "m2") && !isReset(silent: nil))
+        cluster.run("db", "db.service", on: "m3")
+        #expect(try isReset(silent: "m2") && !isReset(silent: nil) && !isReset(silent: "m3"))
+        #expect(
+            try !isStale("10.24.17.9:5432", "10.24.17.9:5432", isEstablished: true, silent: "m2"))
     }
 
     @Test mutating func aUnitWithoutAContainerHasOnlyItsPort() throws {

@@ -195,6 +195,24 @@ def test_udp_flows_and_unanswered_connections_follow_their_service():
     martlet("unit", "destroy", "--yes", "sink", "intake")
 
 
+def test_a_connection_is_reset_when_its_instance_is_lost_with_its_machine():
+    """The client has no timeout, and sends a part of its request every second."""
+
+    def is_connected():
+        return "ESTABLISHED" in sh("n1", f"podman exec app netstat -tn | grep -F {address}: || :")
+
+    martlet("unit", "start", server("lost", "lost", "n2"))
+    await_page("n1", "app", "lost", "lost")
+    address = query("service", "show", "lost")["address"]
+    client = "(echo GET / HTTP/1.0; while usleep 999999; do echo A: b; done) | nc lost 80"
+    sh("n1", f"podman exec --detach app sh -c '{client}'")
+    until("it is connected", is_connected)
+    with rule("n1", "prerouting", 'iifname "martlet0" drop'):
+        martlet("unit", "destroy", "--yes", "lost")
+        until("it is reset", lambda: not is_connected())
+    await_page("n1", "app", "db", "production")
+
+
 def test_a_connection_survives_the_restart_of_every_daemon():
     client = "(echo GET / HTTP/1.0; until [ -e /go ]; do usleep 99999; done; echo; usleep 999999) | nc db 80 >/page"
     sh("n1", f"podman exec --detach app sh -c '{client}'")

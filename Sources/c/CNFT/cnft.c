@@ -120,14 +120,15 @@ static const struct nlattr *read_flow(const struct nlmsghdr *message, struct cnf
     struct cnft_flow raw;
     if (!copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_NUM), &protocol, 1) ||
         !copy(part(parts, message->nlmsg_len - head, CTA_STATUS), &status, 4) ||
-        !(protocol == IPPROTO_UDP || (protocol == IPPROTO_TCP && !(ntohl(status) & IPS_SEEN_REPLY))) ||
+        !(protocol == IPPROTO_UDP || protocol == IPPROTO_TCP) ||
         !copy(within(within(original, CTA_TUPLE_IP), CTA_IP_V4_DST), &raw.destination, 4) ||
         !copy(within(within(original, CTA_TUPLE_PROTO), CTA_PROTO_DST_PORT), &raw.destination_port, 2) ||
         !copy(within(within(reply, CTA_TUPLE_IP), CTA_IP_V4_SRC), &raw.target, 4) ||
         !copy(within(within(reply, CTA_TUPLE_PROTO), CTA_PROTO_SRC_PORT), &raw.target_port, 2))
         return NULL;
     *flow = (struct cnft_flow){
-        ntohl(raw.destination), ntohl(raw.target), ntohs(raw.destination_port), ntohs(raw.target_port)};
+        ntohl(raw.destination), ntohl(raw.target), ntohs(raw.destination_port), ntohs(raw.target_port),
+        protocol == IPPROTO_TCP && ntohl(status) & IPS_SEEN_REPLY};
     return original;
 }
 

@@ -6,6 +6,10 @@ internal import UnitFiles
 /// The kernel applies them only to a flow's first datagram, and each further one renews that choice.
 /// So a flow that disagrees with them must be deleted. The same holds for the repeated SYN of a TCP
 /// connection, which would wait two minutes for an instance that has gone.
+///
+/// An established connection stays with its instance, which may be draining, unless that machine is
+/// silent. Its client would then retransmit for a quarter of an hour. Without the flow, its next packet
+/// reaches another instance or the refusal, and is answered with a reset.
 package struct DatagramRoutes: Equatable, Sendable {
     package struct End: Hashable, Sendable {
         let address: IPv4Address
@@ -24,11 +28,12 @@ package struct DatagramRoutes: Equatable, Sendable {
 
     private let serviceRange: AddressRange
     private let ownAddresses: Set<IPv4Address>
+    private let silentSubnets: [AddressRange]
     private var services: [IPv4Address: Instances] = [:]
     private var published: [UInt16: Set<End>] = [:]
 
-    init(serviceRange: AddressRange, _ facts: HostFacts) {
-        self.serviceRange = serviceRange
+    init(serviceRange: AddressRange, silentSubnets: [AddressRange], _ facts: HostFacts) {
+        (self.serviceRange, self.silentSubnets) = (serviceRange, silentSubnets)
         ownAddresses = Set(facts.mtus.keys.compactMap { IPv4Address($0) })
         for forward in facts.published where forward.port.isUDP {
             guard let address = IPv4Address(forward.container.address) else { continue }
@@ -48,7 +53,12 @@ package struct DatagramRoutes: Equatable, Sendable {
     }
 
     /// A flow without a translation is delivered to its own destination.
-    package func isStale(sentTo destination: End, deliveredTo target: End) -> Bool {
+    package func isStale(sentTo destination: End, deliveredTo target: End, isEstablished: Bool)
+        -> Bool
+    {
+        if isEstablished, !silentSubnets.contains(where: { $0.contains(target.address) }) {
+            return false
+        }
         if serviceRange.contains(destination.address) {
             guard let instances = services[destination.address] else { return true }
             return !instances.containers.contains(target.address)

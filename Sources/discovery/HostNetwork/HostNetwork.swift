@@ -5,7 +5,7 @@
 /// - `PodmanNetworks` decides what podman's network files hold.
 /// - `ServiceForwarding`, `Firewall` and `KernelRouteRules` each produce a `RuleTable`, which yields the
 ///   commands for nftables.
-/// - `DatagramRoutes` says which UDP flows the kernel must forget.
+/// - `DatagramRoutes` says which UDP flows and TCP connections the kernel must forget.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///
 /// Invariants:

@@ -22,7 +22,9 @@ package struct ServiceForwarding {
         avoiding: Set<String>
     ) {
         (self.records, self.tunnel, self.facts) = (records, tunnel, facts)
-        datagrams = DatagramRoutes(serviceRange: tunnel.range.serviceRange, facts)
+        datagrams = DatagramRoutes(
+            serviceRange: tunnel.range.serviceRange,
+            silentSubnets: avoiding.sorted().compactMap(records.plan.subnet(of:)), facts)
         let lost = records.lostInstances
         var targets: [IPv4Address: [Target]] = [:]
         for id in records.plan.services.keys.sorted() {

@@ -26,12 +26,14 @@ package final class PacketFilter {
             }, then: {})
     }
 
-    /// One end of a UDP flow over IPv4.
+    /// One end of a flow over IPv4.
     package typealias FlowEnd = (address: UInt32, port: UInt16)
-    /// Takes where a flow's sender sends, and where the kernel delivers that.
-    package typealias FlowTest = @Sendable (_ destination: FlowEnd, _ target: FlowEnd) -> Bool
+    /// Takes where a flow's sender sends, where the kernel delivers that, and whether it is a TCP
+    /// connection that has had an answer.
+    package typealias FlowTest =
+        @Sendable (_ destination: FlowEnd, _ target: FlowEnd, _ isEstablished: Bool) -> Bool
 
-    /// Deletes tracked UDP flows and unanswered TCP connections, so that the rules decide again about their next packet.
+    /// Deletes tracked flows, so that the rules decide again about their next packet.
     package func forget(where isStale: @escaping FlowTest, then: @escaping (_ isDone: Bool) -> Void)
     {
         worker.perform({ _ in FlowSweep(isStale).run() }, then: then)
@@ -41,7 +43,7 @@ package final class PacketFilter {
     package func forget(_ address: SocketAddress) {
         guard address.octets.count == 4 else { return }
         let gone = (address.octets.reduce(UInt32(0)) { $0 << 8 | UInt32($1) }, address.port)
-        forget(where: { $1 == gone }, then: { _ in })
+        forget(where: { $1 == gone && !$2 }, then: { _ in })
     }
 
     /// Whether addresses 127.0.0.0/8 may leave this machine and be answered; nil when it cannot be known.
@@ -77,7 +79,8 @@ private final class FlowSweep {
             { flow, context in
                 let sweep = unsafe Unmanaged<FlowSweep>.fromOpaque(context!).takeUnretainedValue()
                 return sweep.isStale(
-                    (flow.destination, flow.destination_port), (flow.target, flow.target_port))
+                    (flow.destination, flow.destination_port), (flow.target, flow.target_port),
+                    flow.is_established)
             }, Unmanaged.passUnretained(self).toOpaque())
         return count >= 0
     }

@@ -18,11 +18,12 @@ int cnft_run(struct cnft *filter, const char *commands);
 const char *cnft_complaint(struct cnft *filter);
 void cnft_close(struct cnft *filter);
 
-// A tracked flow over IPv4, in host byte order: where its sender sends, and where the kernel delivers.
-// It is UDP, or a TCP connection that has had no answer yet.
+// A tracked UDP or TCP flow over IPv4, in host byte order: where its sender sends, and where the kernel delivers.
 struct cnft_flow {
     uint32_t destination, target;
     uint16_t destination_port, target_port;
+    // It is a TCP connection that has had an answer.
+    bool is_established;
 };
 
 // Deletes the flows that `is_stale` chooses. Returns their number, or -1.

@@ -4,7 +4,7 @@ import HostNetwork
 import NetworkModel
 import Proxy
 
-/// Deletes the kernel's UDP flows that disagree with the rules, with one sweep at a time.
+/// Deletes the kernel's flows that disagree with the rules, with one sweep at a time.
 final class DatagramFlows {
     private let loop: Loop
     private let log: Log
@@ -29,10 +29,11 @@ final class DatagramFlows {
     private func sweep() {
         guard isDue, !isSweeping, let routes else { return }
         (isDue, isSweeping) = (false, true)
-        filter.forget { destination, target in
+        filter.forget { destination, target, isEstablished in
             routes.isStale(
                 sentTo: .init(IPv4Address(number: destination.address), destination.port),
-                deliveredTo: .init(IPv4Address(number: target.address), target.port))
+                deliveredTo: .init(IPv4Address(number: target.address), target.port),
+                isEstablished: isEstablished)
         } then: { [self] isDone in
             if !isDone, !isFailing {
                 log.warning(
