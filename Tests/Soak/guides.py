@@ -278,7 +278,7 @@ def test_updates():
     assert query("status")["versions"] == {"2": 3} and rows() == ["first"]
     martlet("update", "rollout", bundle("1"), "--allow-downgrade", "--no-block", "--yes")
     assert "paused" in step("updates", "control")[1]
-    martlet("rollout", "abort", "--roll-back", "--yes")
+    martlet("rollout", "abort", "--roll-back")
     until("it has ended", lambda: "nothing is rolling out" in martlet("rollout", code=None).stdout, 600)
     assert query("status")["versions"] == {"2": 3}
     validate("updates", "source-config.yaml")

@@ -57,7 +57,10 @@ package struct VolumeRemoval {
     }
 
     private var obstacle: String? {
-        if let user { return "the unit '\(user)' names it. Destroy that first" }
+        if let user {
+            return "the unit '\(user)' names it. First remove that with 'martlet unit remove', "
+                + "or its project with 'martlet compose down'"
+        }
         let data = data
         if let open = view.volumeTransfers.operations.first(where: {
             !$0.isOver && $0.contents.overlaps(data)

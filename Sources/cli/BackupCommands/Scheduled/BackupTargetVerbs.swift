@@ -73,7 +73,9 @@ package struct BackupTargetSetVerb: Verb {
             target.json.adding([
                 .init("saved", directory.map { .string($0.targetFile) } ?? .null),
                 .init("sent", .bool(isSent)),
-            ]), or: "\(target.summary)." + (isSent ? " It has a recent backup." : "") + saved)
+            ]),
+            or: "\(target.summary)." + (isSent ? " It has a recent backup of the store." : "")
+                + saved)
     }
 
     private func target(_ session: CommandContext) throws(CommandError) -> BackupTarget {
