@@ -44,8 +44,9 @@ extension ClusterView {
             cause += ", after \(counted(earlier, "outage")) in the \(outageWindow) before"
         }
         if nodes[name] != nil {
-            cause += ": martlet-discovery reports, but martlet-scheduler does not. "
-            cause += "Unless the machine has just booted, start that daemon, or units may run twice"
+            // Each daemon has its own lease, so this also holds for a moment after a crash or a boot.
+            cause += ", though martlet-discovery is still registered. If that lasts for a minute, "
+            cause += "start martlet-scheduler there, or units may run twice"
         }
         let problem = problem(
             "machine/\(name)", .machineOffline, isDrained ? .warning : .error, on: name, cause,
