@@ -315,6 +315,7 @@ def test_recovery():
     martlet("volume", "backup")
     for name in ("n3", "n5"):
         rig("crash", name)
+    until("the leader has stepped down", lambda: "store-unavailable" in (problem_kinds() or ()))
     step("recovery", "quorum")
     until("both are offline", lambda: sum(row["there"] for row in query("machine", "list") or []) == 1)
     for name in ("n3", "n5"):
