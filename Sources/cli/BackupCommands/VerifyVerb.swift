@@ -143,9 +143,3 @@ extension Rendering {
         }.joined(separator: "\n")
     }
 }
-
-extension String {
-    fileprivate func padded(to width: Int) -> String {
-        self + String(repeating: " ", count: max(0, width - count))
-    }
-}

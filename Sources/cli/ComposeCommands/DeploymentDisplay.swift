@@ -71,7 +71,7 @@ final class DeploymentDisplay {
 
     private func row(_ line: DeploymentProgress.Line) -> String {
         let width = lines.map(\.service.count).max() ?? 0
-        return line.service + String(repeating: " ", count: width - line.service.count + 2)
+        return line.service.padded(to: width + 2)
             + line.state.rawValue + (line.detail.isEmpty ? "" : " (\(line.detail))")
     }
 

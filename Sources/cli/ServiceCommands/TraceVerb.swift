@@ -166,7 +166,7 @@ private struct Trace {
     ) -> [String] {
         let steps = trace.steps.map { step in
             let label =
-                step.kind.rawValue + String(repeating: " ", count: 11 - step.kind.rawValue.count)
+                step.kind.rawValue.padded(to: 11)
             let text = TerminalText.escape(step.text)
             return label + (step.isPassed ? text : paint("failed: \(text)", .red))
         }

@@ -90,7 +90,7 @@ package struct EventsVerb: Verb {
         let names = [event.units.joined(separator: ", "), event.machine].filter { !$0.isEmpty }
         let subject = event.kind == .request ? event.user : names.joined(separator: " on ")
         let kind =
-            event.kind.rawValue + String(repeating: " ", count: 13 - event.kind.rawValue.count)
+            event.kind.rawValue.padded(to: 13)
         let words = [UTC.text(seconds: UInt64(event.time / 1_000)), kind, subject, entry.text]
         session.print(
             event.json, or: TerminalText.escape(words.filter { !$0.isEmpty }.joined(separator: " "))

@@ -42,7 +42,7 @@ enum Overview {
     static var firstScreen: String {
         let rows = tasks.flatMap { task, commands in
             commands.enumerated().map { index, row in
-                padded(index == 0 ? task : "", taskWidth) + padded(row.key, commandWidth)
+                (index == 0 ? task : "").padded(to: taskWidth) + row.key.padded(to: commandWidth)
                     + row.value
             }
         }
@@ -106,10 +106,6 @@ enum Overview {
 
     // MARK: Layout
 
-    private static func padded(_ text: String, _ width: Int) -> String {
-        text + String(repeating: " ", count: max(0, width - text.count))
-    }
-
     /// `label`, and beside it `text` in lines that begin at `indent`.
     private static func entry(_ label: String, _ text: String, indent: Int, columns: Int = columns)
         -> String
@@ -123,7 +119,9 @@ enum Overview {
             }
         }
         let isLong = !label.isEmpty && label.count >= indent
-        let body = lines.enumerated().map { padded($0 == 0 && !isLong ? label : "", indent) + $1 }
+        let body = lines.enumerated().map {
+            ($0 == 0 && !isLong ? label : "").padded(to: indent) + $1
+        }
         return ((isLong ? [label] : []) + body).joined(separator: "\n")
     }
 }

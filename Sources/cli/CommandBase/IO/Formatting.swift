@@ -119,4 +119,9 @@ package enum Formatting {
 extension String {
     /// Text from another machine, with control characters escaped.
     package var printable: String { Formatting.line(Array(utf8)) }
+
+    /// Spaces fill it up to `width`. A longer text stays as it is.
+    package func padded(to width: Int) -> String {
+        self + String(repeating: " ", count: max(0, width - count))
+    }
 }
