@@ -152,6 +152,8 @@ def test_the_service_is_updated_and_removed(package):
     until("both instances are new", lambda: greetings() == ["version 2"] * 2)
     step("units", "destroy")
     until("the instances are gone", lambda: not succeeds("w1", "pgrep -f '^/usr/bin/systemd-socket-activate'"))
+    shell("w1", "martlet store delete greeting")
+    assert output("w1", "martlet store get greeting") == ""
     step("install", "stop")
     assert not succeeds("w1", "pgrep ^martlet")
     assert not succeeds("w1", "grep 127.0.0.1 /etc/resolv.conf")

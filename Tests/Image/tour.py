@@ -83,7 +83,10 @@ def test_a_unit_a_key_and_the_dashboard_work(terminal):
     terminal.enter("printf '[Service]\\nExecStart=sleep infinity\\n' >hello.service; martlet unit start hello.service")
     assert "n1" in terminal.enter("martlet unit why hello.service")
     terminal.enter("martlet unit remove hello.service --yes")
+    assert "no problems" in terminal.enter("martlet health")
     assert "hello.service" in terminal.enter("martlet events")
+    terminal.enter("martlet store put greeting hello")
+    assert terminal.enter("martlet store get greeting") == "hello\n"
     assert '"value":"hello"' in terminal.enter("curl http://127.0.0.1:4001/v2/keys/greeting -XPUT -d value=hello")
     assert "http://127.0.0.1:" in terminal.enter("martlet dashboard")
 
