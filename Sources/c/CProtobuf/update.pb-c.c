@@ -2173,7 +2173,7 @@ const ProtobufCMessageDescriptor martlet__update__known_release__descriptor =
   (ProtobufCMessageInit) martlet__update__known_release__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_descriptors[6] =
 {
   {
     "version",
@@ -2235,18 +2235,31 @@ static const ProtobufCFieldDescriptor martlet__update__cached_bundle__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "signers",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__CachedBundle, n_signers),
+    offsetof(Martlet__Update__CachedBundle, signers),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__cached_bundle__field_indices_by_name[] = {
   1,   /* field[1] = base_version */
   4,   /* field[4] = cluster_versions */
   2,   /* field[2] = content */
+  5,   /* field[5] = signers */
   3,   /* field[3] = size */
   0,   /* field[0] = version */
 };
 static const ProtobufCIntRange martlet__update__cached_bundle__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor =
 {
@@ -2256,7 +2269,7 @@ const ProtobufCMessageDescriptor martlet__update__cached_bundle__descriptor =
   "Martlet__Update__CachedBundle",
   "martlet.update",
   sizeof(Martlet__Update__CachedBundle),
-  5,
+  6,
   martlet__update__cached_bundle__field_descriptors,
   martlet__update__cached_bundle__field_indices_by_name,
   1,  martlet__update__cached_bundle__number_ranges,
@@ -2404,7 +2417,7 @@ const ProtobufCMessageDescriptor martlet__update__update_offer__descriptor =
   (ProtobufCMessageInit) martlet__update__update_offer__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[20] =
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[25] =
 {
   {
     "version",
@@ -2646,10 +2659,72 @@ static const ProtobufCFieldDescriptor martlet__update__update_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "takes_patches",
+    21,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, takes_patches),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "builds_patches",
+    22,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, builds_patches),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_source",
+    23,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, has_source),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "built",
+    24,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, built),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "newest_package",
+    25,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, newest_package),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_record__field_indices_by_name[] = {
   4,   /* field[4] = address */
   9,   /* field[9] = alarms */
+  21,   /* field[21] = builds_patches */
+  23,   /* field[23] = built */
   5,   /* field[5] = bundles */
   1,   /* field[1] = confirmed */
   18,   /* field[18] = drain_seconds */
@@ -2657,13 +2732,16 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
   3,   /* field[3] = floor */
   16,   /* field[16] = follows_source */
   12,   /* field[12] = follows_stages */
+  22,   /* field[22] = has_source */
   7,   /* field[7] = hold */
   10,   /* field[10] = keys */
+  24,   /* field[24] = newest_package */
   17,   /* field[17] = offer */
   13,   /* field[13] = outside_window */
   6,   /* field[6] = progress */
   15,   /* field[15] = releases */
   2,   /* field[2] = staged */
+  20,   /* field[20] = takes_patches */
   19,   /* field[19] = updated */
   0,   /* field[0] = version */
   11,   /* field[11] = windows */
@@ -2672,7 +2750,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 20 }
+  { 0, 25 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
 {
@@ -2682,7 +2760,7 @@ const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
   "Martlet__Update__UpdateRecord",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRecord),
-  20,
+  25,
   martlet__update__update_record__field_descriptors,
   martlet__update__update_record__field_indices_by_name,
   1,  martlet__update__update_record__number_ranges,
@@ -3798,7 +3876,7 @@ const ProtobufCMessageDescriptor martlet__update__pending_update__descriptor =
   (ProtobufCMessageInit) martlet__update__pending_update__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[13] =
+static const ProtobufCFieldDescriptor martlet__update__update_journal__field_descriptors[14] =
 {
   {
     "pending",
@@ -3956,6 +4034,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_journal__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "installed",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateJournal, installed),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_journal__field_indices_by_name[] = {
   5,   /* field[5] = baseline */
@@ -3965,6 +4055,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
   11,   /* field[11] = follows_rollback */
   7,   /* field[7] = history */
   3,   /* field[3] = hold */
+  13,   /* field[13] = installed */
   12,   /* field[12] = offer */
   0,   /* field[0] = pending */
   4,   /* field[4] = reboot_request */
@@ -3975,7 +4066,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__update__update_journal__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 13 }
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
 {
@@ -3985,7 +4076,7 @@ const ProtobufCMessageDescriptor martlet__update__update_journal__descriptor =
   "Martlet__Update__UpdateJournal",
   "martlet.update",
   sizeof(Martlet__Update__UpdateJournal),
-  13,
+  14,
   martlet__update__update_journal__field_descriptors,
   martlet__update__update_journal__field_indices_by_name,
   1,  martlet__update__update_journal__number_ranges,

@@ -25,6 +25,8 @@ package enum ClusterRecord: Equatable, Sendable {
     case reboot(of: String, RebootRecord?)
     case update(of: String, UpdateRecord?)
     case rollout(RolloutKind, ReleaseRollout?)
+    /// `PatchState` decodes these.
+    case patches(key: [UInt8], value: [UInt8]?)
     case provisioning(of: String, ProvisioningStatus?)
     case instance(InstanceID, Instance?)
     case node(String, NodeRecord?)
@@ -88,6 +90,7 @@ package enum ClusterRecord: Equatable, Sendable {
         if let kind = WebhookKind.allCases.first(where: { $0.statusKey == key }) {
             return .webhookStatus(kind, .init(stored: value))
         }
+        if PatchState.owns(key) { return .patches(key: key, value: value) }
         if key == SystemKeys.caRotation { return .caRotation(isUnfinished: value != nil) }
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)

@@ -49,6 +49,7 @@ package struct ClusterView: Equatable, Sendable {
     package var configRollout: ReleaseRollout?
     /// The mod revisions of those two.
     package private(set) var rolloutRevisions: [RolloutKind: Int64] = [:]
+    package var patches = PatchState()
 
     package var network = NetworkPlan()
     /// The mod revision of the plan's head.
@@ -116,6 +117,7 @@ package struct ClusterView: Equatable, Sendable {
         case .reboot(let name, let record): rebootLocks[name] = record
         case .update(let name, let record): updateRecords[name] = record
         case .rollout(let kind, let rollout): self[kind] = rollout
+        case .patches(let key, let value): patches.apply(key, value)
         case .provisioning(let name, let status): provisioning[name] = status
         case .instance(let id, let instance): instances[id] = instance
         case .node(let name, let record): nodes[name] = record
@@ -159,6 +161,7 @@ package struct ClusterView: Equatable, Sendable {
         case .reboots: rebootLocks = [:]
         case .updates:
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
+            patches = PatchState()
         case .health:
             removedMachines = [:]
             (bans, nameConflicts, problemRecords, webhookStatuses) = ([:], [:], [:], [:])

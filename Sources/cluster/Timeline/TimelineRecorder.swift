@@ -79,7 +79,7 @@ package struct TimelineRecorder: Sendable {
         case .pushedImages, .imagePin, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
             .problem,
-            .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
+            .webhookStatus, .outages, .backups, .patches, .caRotation, .networkStatus, .networkPlan:
             nil
         }
     }

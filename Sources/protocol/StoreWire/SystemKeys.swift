@@ -77,6 +77,10 @@ package enum SystemKeys {
     package static let configRollout = key("updates/rollout-config")
     package static let rolloutText = key("secrets/.cloud-config")
     package static let rolloutLogs = key("health/rollout-logs/")
+    /// See proto/patch.proto.
+    package static let patchSettings = key("updates/patching")
+    package static let patchRecord = key("updates/patches")
+    package static let patchJob = key("updates/patch-job")
     /// Of martlet-provision; see proto/join.proto.
     package static let joinTokens = key("tokens/")
     package static let recovery = key("recovery")

@@ -16,6 +16,7 @@
 /// Imports: `BootSlots`, `ReleaseBundle` (for versions), `Omaha`, `Wire`, `Base`. Never: files,
 /// clocks, the store.
 package import Base
+package import ClusterModel
 
 /// The settings of update.conf that decisions depend on.
 package struct UpdatePolicy: Equatable, Sendable {

@@ -423,10 +423,15 @@ struct  Martlet__Update__CachedBundle
    * Absent if its manifest does not say.
    */
   Martlet__Update__ClusterVersionRange *cluster_versions;
+  /*
+   * The fingerprints of the keys that have signed it. Older daemons leave them out.
+   */
+  size_t n_signers;
+  char **signers;
 };
 #define MARTLET__UPDATE__CACHED_BUNDLE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cached_bundle__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, NULL, 0,NULL }
 
 
 /*
@@ -534,7 +539,8 @@ struct  Martlet__Update__UpdateRecord
   size_t n_releases;
   Martlet__Update__KnownRelease **releases;
   /*
-   * It has a source, and the strategy "cluster". Older daemons reboot without a rollout instead.
+   * It has a source or takes patches, and has the strategy "cluster". Older daemons reboot without a
+   * rollout instead.
    */
   protobuf_c_boolean follows_source;
   Martlet__Update__UpdateOffer *offer;
@@ -547,10 +553,29 @@ struct  Martlet__Update__UpdateRecord
    * has no release to go back to.
    */
   uint64_t updated;
+  /*
+   * It takes the cluster's own releases (patch.proto) while patches are on: it has no source, and
+   * the strategy "cluster".
+   */
+  protobuf_c_boolean takes_patches;
+  /*
+   * It is a member, and can run the job that builds them.
+   */
+  protobuf_c_boolean builds_patches;
+  /*
+   * It has a source or a server, with any strategy.
+   */
+  protobuf_c_boolean has_source;
+  /*
+   * The time of its release's files, and the date of the newest Debian package in it, in seconds
+   * since 1970; 0 if unknown.
+   */
+  uint64_t built;
+  uint64_t newest_package;
 };
 #define MARTLET__UPDATE__UPDATE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0 }
 
 
 struct  Martlet__Update__RolloutMachine
@@ -903,10 +928,14 @@ struct  Martlet__Update__UpdateJournal
    * It is kept until the source withdraws it, or its rollout has ended.
    */
   Martlet__Update__UpdateOffer *offer;
+  /*
+   * When the daemon first ran on this disk, in seconds since 1970; 0 if that is unknown.
+   */
+  uint64_t installed;
 };
 #define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \
-    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, NULL }
+    , NULL, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, NULL, 0 }
 
 
 /* Martlet__Update__SlotStatus methods */

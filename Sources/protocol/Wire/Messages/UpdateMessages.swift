@@ -858,6 +858,8 @@ package struct CachedBundle: WireMessage {
     package var size: UInt64
     /// Absent if its manifest does not say.
     package var clusterVersions: ClusterVersionRange?
+    /// The fingerprints of the keys that have signed it. Older daemons leave them out.
+    package var signers: [String]
 
     package init() { self.init(version: "") }
 
@@ -866,13 +868,15 @@ package struct CachedBundle: WireMessage {
         baseVersion: String = "",
         content: String = "",
         size: UInt64 = 0,
-        clusterVersions: ClusterVersionRange? = nil
+        clusterVersions: ClusterVersionRange? = nil,
+        signers: [String] = []
     ) {
         self.version = version
         self.baseVersion = baseVersion
         self.content = content
         self.size = size
         self.clusterVersions = clusterVersions
+        self.signers = signers
     }
 }
 
@@ -899,6 +903,7 @@ extension CachedBundle: @unsafe Packed {
         content = unsafe String(unpacking: raw.content)
         size = unsafe raw.size
         clusterVersions = unsafe ClusterVersionRange?(unpacking: raw.cluster_versions)
+        signers = unsafe Array(unpacking: raw.signers, raw.n_signers)
     }
 
     package func pack(into raw: inout Martlet__Update__CachedBundle, _ arena: MessageArena) {
@@ -907,6 +912,8 @@ extension CachedBundle: @unsafe Packed {
         unsafe raw.content = arena.copy(content)
         unsafe raw.size = size
         unsafe raw.cluster_versions = arena.copy(clusterVersions)
+        unsafe raw.n_signers = signers.count
+        unsafe raw.signers = arena.copy(signers)
     }
 }
 
@@ -1046,7 +1053,9 @@ package struct UpdateRecord: WireMessage {
     /// boot.
     package var withdrawn: UInt64
     package var releases: [KnownRelease]
-    /// It has a source, and the strategy "cluster". Older daemons reboot without a rollout instead.
+    /// It has a source or takes patches, and has the strategy "cluster". Older daemons reboot
+    /// without a
+    /// rollout instead.
     package var followsSource: Bool
     package var offer: UpdateOffer?
     /// Its own `drain-timeout`, as in RebootRecord.
@@ -1055,6 +1064,18 @@ package struct UpdateRecord: WireMessage {
     /// slot
     /// has no release to go back to.
     package var updated: UInt64
+    /// It takes the cluster's own releases (patch.proto) while patches are on: it has no source,
+    /// and
+    /// the strategy "cluster".
+    package var takesPatches: Bool
+    /// It is a member, and can run the job that builds them.
+    package var buildsPatches: Bool
+    /// It has a source or a server, with any strategy.
+    package var hasSource: Bool
+    /// The time of its release's files, and the date of the newest Debian package in it, in seconds
+    /// since 1970; 0 if unknown.
+    package var built: UInt64
+    package var newestPackage: UInt64
 
     package init() { self.init(version: "") }
 
@@ -1078,7 +1099,12 @@ package struct UpdateRecord: WireMessage {
         followsSource: Bool = false,
         offer: UpdateOffer? = nil,
         drainSeconds: UInt32 = 0,
-        updated: UInt64 = 0
+        updated: UInt64 = 0,
+        takesPatches: Bool = false,
+        buildsPatches: Bool = false,
+        hasSource: Bool = false,
+        built: UInt64 = 0,
+        newestPackage: UInt64 = 0
     ) {
         self.version = version
         self.confirmed = confirmed
@@ -1100,6 +1126,11 @@ package struct UpdateRecord: WireMessage {
         self.offer = offer
         self.drainSeconds = drainSeconds
         self.updated = updated
+        self.takesPatches = takesPatches
+        self.buildsPatches = buildsPatches
+        self.hasSource = hasSource
+        self.built = built
+        self.newestPackage = newestPackage
     }
 }
 
@@ -1141,6 +1172,11 @@ extension UpdateRecord: @unsafe Packed {
         offer = unsafe UpdateOffer?(unpacking: raw.offer)
         drainSeconds = unsafe raw.drain_seconds
         updated = unsafe raw.updated
+        takesPatches = unsafe raw.takes_patches != 0
+        buildsPatches = unsafe raw.builds_patches != 0
+        hasSource = unsafe raw.has_source != 0
+        built = unsafe raw.built
+        newestPackage = unsafe raw.newest_package
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: MessageArena) {
@@ -1169,6 +1205,11 @@ extension UpdateRecord: @unsafe Packed {
         unsafe raw.offer = arena.copy(offer)
         unsafe raw.drain_seconds = drainSeconds
         unsafe raw.updated = updated
+        unsafe raw.takes_patches = takesPatches ? 1 : 0
+        unsafe raw.builds_patches = buildsPatches ? 1 : 0
+        unsafe raw.has_source = hasSource ? 1 : 0
+        unsafe raw.built = built
+        unsafe raw.newest_package = newestPackage
     }
 }
 
@@ -1878,6 +1919,8 @@ package struct UpdateJournal: WireMessage {
     package var followsRollback: Bool
     /// It is kept until the source withdraws it, or its rollout has ended.
     package var offer: UpdateOffer?
+    /// When the daemon first ran on this disk, in seconds since 1970; 0 if that is unknown.
+    package var installed: UInt64
 
     package init() { self.init(pending: nil) }
 
@@ -1894,7 +1937,8 @@ package struct UpdateJournal: WireMessage {
         rebootedFrom: String = "",
         releases: [KnownRelease] = [],
         followsRollback: Bool = false,
-        offer: UpdateOffer? = nil
+        offer: UpdateOffer? = nil,
+        installed: UInt64 = 0
     ) {
         self.pending = pending
         self.floor = floor
@@ -1909,6 +1953,7 @@ package struct UpdateJournal: WireMessage {
         self.releases = releases
         self.followsRollback = followsRollback
         self.offer = offer
+        self.installed = installed
     }
 }
 
@@ -1943,6 +1988,7 @@ extension UpdateJournal: @unsafe Packed {
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
         followsRollback = unsafe raw.follows_rollback != 0
         offer = unsafe UpdateOffer?(unpacking: raw.offer)
+        installed = unsafe raw.installed
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: MessageArena) {
@@ -1963,5 +2009,6 @@ extension UpdateJournal: @unsafe Packed {
         unsafe raw.releases = arena.copy(releases)
         unsafe raw.follows_rollback = followsRollback ? 1 : 0
         unsafe raw.offer = arena.copy(offer)
+        unsafe raw.installed = installed
     }
 }

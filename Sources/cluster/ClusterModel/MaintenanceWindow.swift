@@ -5,6 +5,9 @@ package struct MaintenanceWindow: Equatable, Sendable {
     ]
     private static let (day, week) = (24 * 60, 7 * 24 * 60)
 
+    /// The cluster's, unless its operator has chosen another.
+    static let weekly = MaintenanceWindow("Sun 02:00 4h")!
+
     package let text: String
     /// In minutes; the starts count from Monday 00:00.
     private let starts: [Int]
@@ -27,6 +30,14 @@ package struct MaintenanceWindow: Equatable, Sendable {
         // 1 January 1970 was a Thursday.
         let minute = localTime / 60 + 3 * Self.day
         return starts.contains { (minute - $0 + Self.week) % Self.week < length }
+    }
+
+    /// How often it has opened and closed again between these two local times.
+    package func occurrences(from start: Int, to end: Int) -> Int {
+        let (first, last) = (start / 60 + 3 * Self.day, end / 60 + 3 * Self.day - length)
+        guard first <= last else { return 0 }
+        let opened = { (start: Int, until: Int) in (until - start + Self.week) / Self.week }
+        return Set(starts).reduce(0) { $0 + opened($1, last) - opened($1, first - 1) }
     }
 
     private static func days(_ list: Substring) -> [Int]? {
