@@ -14,6 +14,20 @@ package struct KernelImage: Equatable, Sendable {
         self.init(commandLine: line)
     }
 
+    /// The bytes of its slot: the file system, dm-verity's superblock, and the levels of the hash tree.
+    package var rootSize: Int? {
+        let words = commandLine.split(separator: " ")
+        let argument = words.first { $0.hasPrefix("martlet.verity=") }?.drop { $0 != "=" }
+        guard let data = argument.flatMap({ UInt32($0.dropFirst().prefix { $0 != "," }) }) else {
+            return nil
+        }
+        let (block, hashesInBlock) = (4_096, 128)
+        let levels = sequence(first: Int(data) / block) {
+            $0 > 1 ? ($0 + hashesInBlock - 1) / hashesInBlock : nil
+        }
+        return (1 + levels.reduce(0, +)) * block
+    }
+
     package init(commandLine: String) {
         self.commandLine = commandLine.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     }

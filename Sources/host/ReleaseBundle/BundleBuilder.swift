@@ -31,11 +31,13 @@ package struct BundleBuilder {
     package func finish(
         version: String, product: String = ReleaseBundle.product,
         architecture: String = ReleaseBundle.architecture, baseVersion: String? = nil,
-        expires: UInt64? = nil, clusterVersions: ClosedRange<UInt32>? = nil, keys: [SigningKey]
+        expires: UInt64? = nil, clusterVersions: ClosedRange<UInt32>? = nil,
+        packages: PackageList? = nil, keys: [SigningKey]
     ) throws(BundleError) -> (header: BundleHeader, pieces: [[UInt8]]) {
         let manifest = ReleaseManifest(
             product: product, architecture: architecture, version: version, parts: parts,
-            baseVersion: baseVersion, expires: expires, clusterVersions: clusterVersions)
+            baseVersion: baseVersion, expires: expires, clusterVersions: clusterVersions,
+            packages: packages)
         let bytes = BundleHeader.encode(manifest: manifest.encoded, keys: keys)
         _ = try BundleHeader.size(startingWith: bytes)
         return (try BundleHeader(verifying: bytes, trust: .anySigner), [bytes] + frames)

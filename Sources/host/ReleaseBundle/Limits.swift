@@ -12,6 +12,9 @@ package enum BundleLimits {
     package static let partSize = 16 << 30
     /// Of a version, product, architecture or part name.
     package static let nameLength = 64
+    /// Debian packages in a release, and bytes of a package's name or version.
+    static let packages = 2_000
+    static let packageWord = 100
     package static let clusterVersion = Int(UInt32.max)
 
     /// Bytes that a reader hashes, and stored bytes that it decompresses, between two pauses.

@@ -1,3 +1,4 @@
+internal import Base
 internal import CTLS
 
 /// An Ed25519 public key that releases are signed with.
@@ -21,8 +22,14 @@ package struct ReleaseKey: Equatable, Sendable {
         self = parsed.publicKey
     }
 
-    /// The first 16 digits of `openssl pkey -pubin -outform DER | sha256sum`.
-    package var fingerprint: String { String(SHA256.of(Self.derPrefix + raw).prefix(16)) }
+    package var pem: [UInt8] {
+        let text = Base64.encode(Self.derPrefix + raw)
+        return Array("-----BEGIN PUBLIC KEY-----\n\(text)\n-----END PUBLIC KEY-----\n".utf8)
+    }
+
+    /// As `openssl pkey -pubin -outform DER | sha256sum` prints it.
+    package var digest: String { SHA256.of(Self.derPrefix + raw) }
+    package var fingerprint: String { String(digest.prefix(16)) }
 
     func verifies(_ signature: [UInt8], of message: [UInt8]) -> Bool {
         defer { ERR_clear_error() }
@@ -47,6 +54,15 @@ package struct SigningKey {
         }
         guard let parsed else { return nil }
         key = parsed
+    }
+
+    /// The same secret gives the same key.
+    package init(derivedFrom secret: [UInt8]) {
+        let digits = Array(SHA256.of(secret).utf8)
+        key = KeyHandle(
+            seed: stride(from: 0, to: digits.count, by: 2).map {
+                Hex.value(digits[$0])! << 4 | Hex.value(digits[$0 + 1])!
+            })
     }
 
     package var publicKey: ReleaseKey { key.publicKey }
@@ -81,6 +97,10 @@ package struct SigningKey {
             return nil
         }
         unsafe raw = key
+    }
+
+    init(seed: [UInt8]) {
+        unsafe raw = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nil, seed, seed.count)
     }
 
     deinit { unsafe EVP_PKEY_free(raw) }

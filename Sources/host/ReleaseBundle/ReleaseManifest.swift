@@ -38,6 +38,8 @@ package struct ReleaseManifest: Equatable, Sendable {
     package var expires: UInt64?
     /// The cluster versions at which its store can run; nil in the bundles of older releases.
     package var clusterVersions: ClosedRange<UInt32>?
+    /// Nil in a delta, and in the bundles of older releases.
+    package var packages: PackageList?
 
     /// Identifies what is installed. A delta has that of its full bundle.
     package var content: String {
@@ -74,6 +76,7 @@ extension ReleaseManifest {
         if let clusterVersions {
             members.append(.init("cluster_versions", Self.json(clusterVersions)))
         }
+        if let packages { members.append(.init("packages", packages.json)) }
         members.append(.init("parts", .array(parts.map(Self.json))))
         return Array(JSON.object(members).line.utf8)
     }
@@ -119,6 +122,8 @@ extension ReleaseManifest {
         if json["base_version"] != nil { baseVersion = try json.name("base_version") }
         if json["expires"] != nil { expires = UInt64(try json.size("expires", limit: 1 << 37)) }
         if let range = json["cluster_versions"] { clusterVersions = try Self.versions(range) }
+        // A list in a later form must not keep a machine from installing the release.
+        packages = json["packages"].flatMap { PackageList($0) }
         guard baseVersion != nil || parts.flatMap(\.segments).allSatisfy(\.extents.isEmpty) else {
             throw .badManifest("a delta must name its 'base_version'")
         }

@@ -12,7 +12,7 @@ extension BundleFile {
                 "cannot bundle '\(path)': it must be a regular file of 1 byte to "
                     + Formatting.size(Int64(BundleLimits.partSize)))
         }
-        return try Descriptor.readAll(from: file, name: "'\(path)'", limit: Int(size))
+        return try Descriptor.read(Int(size), from: file, name: "'\(path)'")
     }
 
     /// Writes what `build` returns, and prints its header.
@@ -20,6 +20,14 @@ extension BundleFile {
         to output: String, _ session: CommandContext,
         _ build: () throws(BundleError) -> (header: BundleHeader, pieces: [[UInt8]])
     ) throws(CommandError) {
+        let header = try write(to: output, build)
+        session.print(header.json(file: output), or: header.text(file: output))
+    }
+
+    static func write(
+        to output: String,
+        _ build: () throws(BundleError) -> (header: BundleHeader, pieces: [[UInt8]])
+    ) throws(CommandError) -> BundleHeader {
         let bundle = try Result(catching: build).mapError {
             CommandError.failed("cannot build '\(output)': \($0)")
         }.get()
@@ -32,7 +40,23 @@ extension BundleFile {
             throw .failed("cannot write '\(output)': \(reason)")
         }
         try Descriptor.finish(file, temporary, as: output)
-        session.print(bundle.header.json(file: output), or: bundle.header.text(file: output))
+        return bundle.header
+    }
+}
+
+extension Descriptor {
+    /// It allocates only `count` bytes, because a root is a large part of the memory that a build may use.
+    static func read(_ count: Int, from file: Int32, name: String) throws(CommandError) -> [UInt8] {
+        var content: [UInt8] = []
+        content.reserveCapacity(count)
+        while content.count < count {
+            switch read(from: file, limit: min(count - content.count, 1 << 20)) {
+            case .success(let bytes) where !bytes.isEmpty: content += bytes
+            case .success: throw .failed("cannot read \(name): it ends early")
+            case .failure(let reason): throw .failed("cannot read \(name): \(reason.message)")
+            }
+        }
+        return content
     }
 }
 
@@ -59,6 +83,7 @@ extension BundleHeader {
             ("base_version", .string(manifest.baseVersion ?? "")),
             ("expires", .string(manifest.expires.map(UTC.text(seconds:)) ?? "")),
             ("cluster_versions", versions ?? .null),
+            ("packages", manifest.packages?.json["list"] ?? .null),
         ])
     }
 
@@ -77,6 +102,13 @@ extension BundleHeader {
         let versions = manifest.clusterVersions.map {
             ["  cluster versions: 0.\($0.lowerBound) to 0.\($0.upperBound)"]
         }
-        return ([title] + parts + (versions ?? [])).joined(separator: "\n")
+        let packages = manifest.packages.map {
+            [
+                "  \(Formatting.count($0.packages.count, "Debian package")), the newest of "
+                    + UTC.text(seconds: $0.newest).prefix(10)
+                    + ($0.kernel.map { "; Linux \($0.sourceVersion)" } ?? "")
+            ]
+        }
+        return ([title] + parts + (versions ?? []) + (packages ?? [])).joined(separator: "\n")
     }
 }

@@ -2,6 +2,7 @@ package import ArgumentParser
 internal import Base
 internal import ClusterQueries
 package import CommandBase
+internal import EventLoop
 internal import ReleaseBundle
 internal import UpdateOperations
 
@@ -81,6 +82,11 @@ package struct ReleaseBuildVerb: Verb {
                 + "Default: those of this program.",
             valueName: "range"))
     package var clusterVersions: String?
+    @Option(
+        help: ArgumentHelp(
+            "The root's list of Debian packages, for 'martlet release inspect'.", valueName: "file")
+    )
+    package var packages: String?
     @Option(help: ArgumentHelp("Where to write the bundle.", valueName: "file"))
     package var output: String
     @OptionGroup package var globalOptions: GlobalOptions
@@ -96,6 +102,12 @@ package struct ReleaseBuildVerb: Verb {
             throw .usage("--expires must be a date such as 2030-01-31")
         }
         let versions = try clusterVersions.map(versionRange) ?? ReleaseBundle.clusterVersions
+        let list = try packages.map(Descriptor.readText(path:)).map { PackageList($0) }
+        if case .some(nil) = list {
+            throw .failed(
+                "cannot read '\(packages ?? "")': each line must have a package, its version, its source and that version, between tabs"
+            )
+        }
         let key = try globalOptions.signingKey()
         let (rootContent, ukiContent) = (
             try BundleFile.readWhole(root), try BundleFile.readWhole(uki)
@@ -105,7 +117,8 @@ package struct ReleaseBuildVerb: Verb {
         builder.add(part: ReleaseManifest.Part.uki, content: ukiContent)
         try BundleFile.write(to: output, session) { () throws(BundleError) in
             try builder.finish(
-                version: version, expires: expiry, clusterVersions: versions, keys: [key])
+                version: version, expires: expiry, clusterVersions: versions, packages: list ?? nil,
+                keys: [key])
         }
     }
 }
@@ -187,6 +200,8 @@ package struct ReleaseInspectVerb: Verb {
         Example("Check a download", "martlet release inspect martlet-2.update"),
         Example(
             "Also require a signer", "martlet release inspect martlet-2.update --trust release.pub"),
+        Example(
+            "List its packages for a scanner", "martlet release inspect martlet-2.update --spdx"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -209,6 +224,8 @@ package struct ReleaseInspectVerb: Verb {
             "For a delta: the full bundle that it applies to, to verify the result too.",
             valueName: "file"))
     package var base: String?
+    @Flag(help: "Print the release's Debian packages as an SPDX 2.3 document in JSON.")
+    package var spdx = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -220,6 +237,14 @@ package struct ReleaseInspectVerb: Verb {
                 file, trust: keys.isEmpty ? .anySigner : .keys(keys),
                 base: unpacked)
         ).header
+        if spdx {
+            let now = Loop.wallClock.nanoseconds / 1_000_000_000
+            guard let document = header.manifest.spdx(by: "martlet-\(Program.version)", at: now)
+            else {
+                throw .failed("'\(file)' lists no packages: it is a delta, or of an older release")
+            }
+            return session.print(document)
+        }
         session.print(header.json(file: file), or: header.text(file: file))
         if let version = header.manifest.baseVersion, base == nil {
             session.note(
