@@ -198,6 +198,8 @@ let package = Package(
             ["ClusterModel", "NetworkModel", "ServiceRegistration", "UnitFiles", "Wire", "Base"]),
         library("cluster/IngressKeys", ["ServiceRegistration", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
+        library("cluster/Patches", ["ClusterModel", "ReleaseBundle", "Wire", "Base"]),
+        library("cluster/PatchKey", ["ReleaseBundle", "TLS", "Wire"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),
         library(
@@ -214,7 +216,7 @@ let package = Package(
         library(
             "cluster/Problems",
             [
-                "ImageCatalog",
+                "ImageCatalog", "Patches", "ReleaseBundle",
                 "IngressModel",
                 "NetworkModel", "ClusterModel", "Volumes", "ServiceRegistration", "UnitFiles",
                 "Prometheus",
@@ -401,13 +403,13 @@ let package = Package(
         library("update/Omaha", ["XML", "Base"]),
         library(
             "update/UpdateEngine",
-            ["ClusterModel", "BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
+            ["Patches", "ClusterModel", "BootSlots", "ReleaseBundle", "Omaha", "Wire", "Base"]),
         library("update/OmahaServer", ["ClusterModel", "Omaha", "ReleaseBundle", "Wire", "Base"]),
         library(
             "update/Dashboard",
             [
                 "Problems", "ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles",
-                "Wire", "Base",
+                "Patches", "Wire", "Base",
             ]),
         library(
             "update/UpdateConfig",
@@ -418,6 +420,7 @@ let package = Package(
         program(
             "update/martlet-update",
             [
+                "Patches", "PatchKey",
                 "ClusterOperations", "UpdateConfig", "ClusterModel", "UpdateEngine", "BootSlots",
                 "ReleaseBundle", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client", "RPC",
                 "TLS", "Fetch", "EventLoop", "CLinux", "Wire", "UnitFiles", "Roff", "Base",
@@ -543,6 +546,7 @@ let package = Package(
         library(
             "cli/UpdateCommands",
             [
+                "Patches", "PatchKey", "BootSlots", "ImageCatalog", "TLS",
                 "RolloutEngine", "UserOperations", "UpdateOperations", "ClusterOperations",
                 "ClusterModel", "ClusterQueries", "CommandBase", "Daemon", "Omaha", "OmahaServer",
                 "Records", "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base",
@@ -563,7 +567,7 @@ let package = Package(
             "cli/Command",
             [
                 "Takeover", "Membership", "CloudConfig", "Provisioner", "Join", "IngressModel",
-                "NetworkModel", "UserOperations",
+                "NetworkModel", "UserOperations", "Patches",
                 "ActiveRollouts", "Plans", "Compose", "UnitFiles", "Volumes", "ComposeCommands",
                 "IngressCommands", "Problems",
                 "Daemon", "DiscoveryConfig", "MemberConfig", "SchedulerConfig", "UpdateConfig",
@@ -602,7 +606,7 @@ let package = Package(
             "testing/UpdateSimulation",
             [
                 "Records", "RolloutEngine", "UnitFiles", "ClusterModel", "UpdateEngine",
-                "BootSlots", "Placement", "Problems", "Wire", "Base",
+                "BootSlots", "Patches", "Placement", "Problems", "ReleaseBundle", "Wire", "Base",
             ]),
         program(
             "testing/martlet-simulate",
@@ -746,6 +750,12 @@ let package = Package(
         tests(
             "RolloutEngineTests",
             ["RolloutEngine", "Placement", "Base", "ClusterModel", "Volumes", "Wire"]),
+        tests(
+            "PatchesTests",
+            [
+                "Patches", "PatchKey", "Problems", "ClusterModel", "ReleaseBundle", "TLS", "Wire",
+                "Base",
+            ]),
         tests("OmahaTests", ["Omaha", "Base", "ClusterModel", "OmahaServer", "Wire"]),
         tests(
             "TakeoverTests",

@@ -30,6 +30,15 @@ function rolloutCard(rollout) {
     }, rollout.machines));
 }
 
+function patchesCard(patches) {
+  return patches.rows.length > 0 && card("Patches",
+    list(patches.rows.map((row) => [muted(`${row.label}: `), row.text])),
+    patches.changes.length > 0 && table({
+      Package: (row) => row.name, From: (row) => row.from || "–", To: (row) => row.to || "–",
+      Archive: (row) => (row.security ? badge("security", "warning") : "main"),
+    }, patches.changes));
+}
+
 async function showPlan(file, options = {}) {
   const plan = await act("plan", { file, ...options });
   const option = (name, text) => h("label.check", {}, h("input", {
@@ -118,7 +127,7 @@ function uploader(page) {
 export function releases(page) {
   return [h("div.row", {}, h("h1", {}, "Releases"), session.write && uploader(page)),
     page.region(() => get("releases"), (data) => [
-      rolloutCard(data.rollout), filesCard(data.files, page), ...data.applications.map(applicationCard),
+      rolloutCard(data.rollout), patchesCard(data.patches), filesCard(data.files, page), ...data.applications.map(applicationCard),
       !data.applications.length && card("Channels and groups",
         empty("Offer a release file to clients to update machines outside the cluster over Omaha.")),
     ])];

@@ -35,6 +35,15 @@ enum Limits {
     static let blockedRollout = Instant.Span.seconds(600)
     /// A release that was rolled back is a warning for this many seconds, unless another follows.
     static let rejectionSeconds: UInt64 = 7 * 86_400
+    /// A release that nothing replaces is a warning after this many days.
+    static let releaseDays: UInt64 = 60
+    /// Security updates are overdue when this many windows have passed without them.
+    static let patchWindows = 2
+    static let patchJobStart = Instant.Span.seconds(900)
+    /// How long a machine may run an older release than the cluster: if it catches up by itself, and if not.
+    static let behind = (
+        automatic: Instant.Span.seconds(86_400), manual: Instant.Span.seconds(3_600)
+    )
     /// A problem names a release if it began within these seconds of martlet-update's first start on it.
     static let releaseSeconds: (before: UInt64, after: UInt64) = (10, 900)
 

@@ -52,6 +52,10 @@ package struct Problem: Equatable, Sendable {
         case rolloutRollingBack = "rollout-rolling-back"
         case rolloutBlocked = "rollout-blocked"
         case releaseRejected = "release-rejected"
+        case patchFailed = "patch-failed"
+        case patchOverdue = "patch-overdue"
+        case releaseOld = "release-old"
+        case releaseBehind = "release-behind"
         case updateAlarm = "update-alarm"
         case updateStopped = "update-stopped"
         case crashLoop = "crash-loop"
@@ -75,6 +79,11 @@ package struct Problem: Equatable, Sendable {
         case backupNotDeleted = "backup-not-deleted"
         case backupOverdue = "backup-overdue"
         case webhookFailing = "webhook-failing"
+
+        /// Nobody should wait for one of these to end or to become a problem.
+        static let lasting: Set<Kind> = [
+            .jobFailed, .backupOverdue, .volumeDiverged, .patchFailed, .releaseBehind,
+        ]
 
         fileprivate static let ranks = Dictionary(
             uniqueKeysWithValues: allCases.enumerated().map { ($1, $0) })

@@ -15,7 +15,7 @@
 /// - A problem that has begun lasts for as long as its subject has any finding.
 /// - Planned work begins no problem, unless it overruns.
 ///
-/// Imports: `ClusterModel`, `ImageCatalog`, `Volumes`, `ServiceRegistration`, `UnitFiles`,
+/// Imports: `ClusterModel`, `ImageCatalog`, `Patches`, `Volumes`, `ServiceRegistration`, `UnitFiles`,
 /// `Prometheus`, `Wire`, `Base`. Never: the store, files, clocks.
 package import Base
 package import ClusterModel
@@ -32,8 +32,7 @@ extension ClusterView {
         for finding in findings(at: now) {
             if let problem = problem(for: finding, at: now) {
                 problems.append(problem)
-            } else if ![.jobFailed, .backupOverdue, .volumeDiverged].contains(finding.problem.kind)
-            {
+            } else if !Problem.Kind.lasting.contains(finding.problem.kind) {
                 transitions.append(finding.problem)
             }
         }
@@ -54,6 +53,7 @@ extension ClusterView {
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
             + generationFindings + recoveryFindings + mountFindings
+            + PatchRules(self, at: now).findings
     }
 
     /// Nil while the finding is within its delay, unless the problem has begun before and has not been

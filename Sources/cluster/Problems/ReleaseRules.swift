@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import Patches
 internal import Wire
 
 /// What nobody would hear of otherwise, because no operator follows an automatic rollout.
@@ -25,11 +26,14 @@ extension ClusterView {
         else { return nil }
         let left = machines { $0.version == rollout.version }
         let rest = left.isEmpty ? "" : ", but still runs on \(listed(machines: left))"
+        let changes = PatchStatus.changes(of: rollout.version, in: self).map {
+            ", which changes \($0),"
+        }
         return Finding(
             Problem(
                 "release/\(rollout.version)", .releaseRejected, .warning,
                 .init(.rollout, rollout.version),
-                "was rolled back, and \(rollout.subject) is not installed automatically\(rest): \(rollout.cause)",
+                "was rolled back, and \(rollout.subject)\(changes ?? "") is not installed automatically\(rest): \(rollout.cause)",
                 run: left.first.map(rollbackCommand) ?? "martlet update rollout"))
     }
 }

@@ -73,13 +73,16 @@ package struct TimelineRecorder: Sendable {
             (.health, id.machine, id.unit, instance(record, id.service, isNew))
         case .update(let name, let record): (.update, name, nil, update(record))
         case .rollout(_, let record): (.update, "", nil, rollout(record))
+        case .patches(let key, let value):
+            key == SystemKeys.patchRecord
+                ? (.update, "", nil, patches(PatchRecord(stored: value))) : nil
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .project(let name, let record): (.unit, "", nil, project(name, record))
         case .volumeTransfer(let key, let value): operation(key, value)
         case .pushedImages, .imagePin, .projectUnit, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
             .problem,
-            .webhookStatus, .outages, .backups, .patches, .caRotation, .networkStatus, .networkPlan:
+            .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
             nil
         }
     }
@@ -226,6 +229,13 @@ package struct TimelineRecorder: Sendable {
             }
         let isWarning = rollout.phase == .halted || rollout.rollingBack
         return [Fact("the rollout of \(rollout.subject) \(state)", isWarning: isWarning)]
+    }
+
+    private static func patches(_ record: PatchRecord?) -> [Fact] {
+        let built = record?.release.map {
+            "the cluster has built version \($0.version), which changes \(counted($0.changes.count, "package"))"
+        }
+        return [Fact(built)]
     }
 
     private static func configuration(_ status: ProvisioningStatus?) -> [Fact] {

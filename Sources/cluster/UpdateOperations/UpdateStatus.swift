@@ -35,6 +35,9 @@ extension UpdateStatusResponse {
             "failed_version": .string(failedVersion), "failure": .string(failure),
             "hold": .string(record?.hold ?? ""),
             "alarms": .array((record?.alarms ?? []).map(JSON.string)),
+            "newest_package": record.flatMap {
+                $0.newestPackage == 0 ? nil : .string(UTC.text(seconds: $0.newestPackage))
+            } ?? .null,
             "source": .string(source), "last_check": .string(lastCheck),
         ])
     }
@@ -67,7 +70,9 @@ extension UpdateStatusResponse {
         var lines =
             activity != "idle"
             ? ["it is \(activityText)"] : detail.isEmpty ? [] : ["it is \(detail)"]
-        if source.isEmpty {
+        if source.isEmpty, record.followsSource {
+            lines.append("it takes the cluster's patches; see 'martlet update patches'")
+        } else if source.isEmpty {
             lines.append(
                 "it has no 'server' or 'source' in /etc/martlet/update.conf, so only a rollout or an installation updates it"
             )

@@ -1,6 +1,7 @@
 package import Base
 internal import ClusterModel
 package import OmahaServer
+internal import Patches
 internal import Wire
 
 extension DashboardView {
@@ -40,6 +41,13 @@ extension DashboardView {
             "updated": count("updated"), "failed": count("failed"),
             "bytes_saved": .count(bytesSaved(rollout.version)), "machines": .array(steps),
         ])
+    }
+
+    /// `PatchStatus.json`, and its rows for people.
+    package var patches: JSON {
+        let status = PatchStatus(cluster, at: now.nanoseconds / 1_000_000_000)
+        let rows = status.rows.map { JSON(["label": .string($0), "text": .string($1)]) }
+        return status.json.adding([.init("rows", .array(rows))])
     }
 
     /// For the machines that have a delta of this version, and not its full bundle.

@@ -25,8 +25,10 @@ struct UpdateFlags: ParsableArguments {
     var source: String?
 
     @Option(
-        help: ArgumentHelp("The time between checks of the server or source.", valueName: "time"))
-    var checkInterval = "45m"
+        help: ArgumentHelp(
+            "The time between checks of the server or source (default: 45m), or of Debian's archive "
+                + "for patches (default: 24h).", valueName: "time"))
+    var checkInterval: String?
 
     @Option(
         help: ArgumentHelp(
@@ -93,7 +95,10 @@ struct UpdateFlags: ParsableArguments {
             throw ValidationError("--strategy '\(strategy)': use 'cluster', 'reboot' or 'off'")
         }
         (policy.strategy, policy.hasSource) = (strategy, server != nil || source != nil)
-        policy.checkInterval = try Self.span(checkInterval, "check-interval")
+        if let checkInterval {
+            policy.checkInterval = try Self.span(checkInterval, "check-interval")
+            policy.patchInterval = policy.checkInterval
+        }
         policy.drainSeconds =
             try drainTimeout.map { try Self.span($0, "drain-timeout").wholeSeconds } ?? 0
         policy.windows = try window.map {

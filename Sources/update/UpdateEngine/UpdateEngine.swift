@@ -3,6 +3,7 @@
 /// - `UpdateAgent` decides a machine's next action from its slots, its journal and the cluster's
 ///   records: check, download, install, take the reboot lock, reboot, release the lock.
 /// - In a rollout it acts on the stage that `RolloutEngine` gives the machine.
+/// - Without a source it takes the releases that `Patches` offers, and starts the job that builds them.
 /// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
 ///
 /// The agent acts on present state, not on past events, so it continues after a crash at any point.
@@ -13,8 +14,8 @@
 /// - A machine that is unhealthy already begins no trial boot under the lock.
 /// - A version that failed or was rolled back is installed again only on an operator's order.
 ///
-/// Imports: `BootSlots`, `ReleaseBundle` (for versions), `Omaha`, `Wire`, `Base`. Never: files,
-/// clocks, the store.
+/// Imports: `BootSlots`, `Patches`, `ReleaseBundle` (for versions), `Omaha`, `Wire`, `Base`. Never:
+/// files, clocks, the store.
 package import Base
 package import ClusterModel
 
@@ -32,6 +33,8 @@ package struct UpdatePolicy: Equatable, Sendable {
     /// Empty if any time will do.
     package var windows: [MaintenanceWindow] = []
     package var checkInterval = Instant.Span.seconds(45 * 60)
+    /// Between two comparisons of the cluster's release with Debian's archive.
+    package var patchInterval = Instant.Span.seconds(86_400)
     package var bootDeadline = Instant.Span.seconds(5 * 60)
     /// As in `RebootRecord`.
     package var drainSeconds: UInt32 = 0

@@ -27,7 +27,8 @@ final class AgentRunner {
     private let log: Log
     /// Nil if this daemon's TCP port is closed.
     var port: UInt16? { didSet { wake() } }
-    private let keys: [String]
+    /// The fingerprints of the trusted keys, and when they were read.
+    private var keys: (fingerprints: [String], read: Instant) = ([], .zero)
     private var saved: UpdateJournal
     private var member: LocalMember?
     private var timer: Timer?
@@ -48,12 +49,12 @@ final class AgentRunner {
             log.warning("'\(Paths.journal)' is damaged; starting with an empty journal")
         }
         saved = journal ?? UpdateJournal()
-        keys = ((try? disk.disk.trustedKeys()) ?? []).map(\.fingerprint)
         agent = UpdateAgent(
             policy, journal: saved,
             isInterrupted: disk.disk.progress != nil || !BundleCache.partialFiles.isEmpty,
             seed: Loop.seed(), at: loop.now)
         timer = Timer(on: loop) { [unowned self] _ in step() }
+        readKeys()
         wake()
     }
 
@@ -77,16 +78,18 @@ final class AgentRunner {
             snapshot.failure, snapshot.bundles, disk.disk.buildTime
         )
         (view.cluster, view.isWorker) = (link?.cluster, link?.workerName != nil)
+        (view.keys, view.newestPackage) = (keys.fingerprints, disk.disk.newestPackage)
+        view.hasGenericKernel = disk.disk.hasGenericKernel
         var (time, local) = unsafe (time_t(view.time), tm())
         unsafe localtime_r(&time, &local)
         view.utcOffset = unsafe local.tm_gmtoff
         return view
     }
 
-    var record: UpdateRecord {
-        var record = agent.record(view)
-        record.keys = keys
-        return record
+    var record: UpdateRecord { agent.record(view) }
+
+    private func readKeys() {
+        keys = (((try? disk.disk.trustedKeys()) ?? []).map(\.fingerprint), loop.now)
     }
 
     /// Steps in the next turn, once for all that has changed in this one.
@@ -109,6 +112,10 @@ final class AgentRunner {
     }
 
     private func step() {
+        let hasNewKey = link?.cluster.map {
+            ClusterKey.follow($0.patches.record, isOn: $0.patches.settings.on)
+        }
+        if hasNewKey == true || loop.now >= keys.read + Limits.keyReading { readKeys() }
         let view = view
         if action == nil, !isSuspended() {
             let next = agent.next(view)
@@ -163,6 +170,11 @@ final class AgentRunner {
         case .survey: survey(then: done)
         case .requestLock(let record): link!.requestLock(record, then: done)
         case .releaseLock: link!.releaseLock(then: done)
+        case .startPatchJob:
+            Systemctl(loop: loop).start(["start"], ["martlet-patch.service"]) { [log] result in
+                if result.status != 0 { log.error("cannot start the patch job: \(result.errors)") }
+                done(.done)
+            }
         case .checkHealth:
             health.run(baseline: agent.journal.baseline) {
                 let text = $0.map(\.text).joined(separator: "; ")

@@ -41,6 +41,8 @@ enum Limits {
     static let peerTimeout = Instant.Span.seconds(30)
     static let probedInstances = 256
     static let probeTimeout = Instant.Span.seconds(3)
+    /// Between two readings of the release keys, of which the cluster's depends on its CA.
+    static let keyReading = Instant.Span.seconds(20)
     /// Between two writes of one key.
     static let writeInterval = Instant.Span.milliseconds(100)
     /// Of a failed boot's journal.

@@ -76,6 +76,7 @@ final class UpdateServer: Service {
         let settings = try store.settings()
         let keyring = try context.keyring(settings, for: .clients(wantsCertificate: true))
         if let keyring { server.security = Security(keyring, expecting: .user) }
+        ClusterKey.trust(authoritiesIn: settings.certificates?.authority ?? "")
         updater?.runner.attach(
             ClusterLink(
                 context.connect(settings, keyring: keyring), workerName: keyring?.unitsOnlyMachine,

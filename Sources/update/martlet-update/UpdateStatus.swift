@@ -1,4 +1,5 @@
 import BootSlots
+import Patches
 import Synchronization
 import UpdateEngine
 import Wire
@@ -15,6 +16,8 @@ extension Updater {
         (status.history, status.lastCheck) = (runner.agent.journal.history, runner.agent.lastCheck)
         status.rebootCalledOff = runner.agent.rebootCalledOff
         status.source = runner.transfers.source?.description ?? ""
+        let view = runner.view
+        status.patches = view.cluster.map { PatchStatus($0, at: view.time).lines } ?? []
     }
 
     private var activity: (name: String, detail: String) {

@@ -167,7 +167,7 @@ final class Updater {
         guard runner.transfers.source != nil else {
             return done(
                 .refused(
-                    "it has no source of updates. Set 'server' or 'source' in /etc/martlet/update.conf"
+                    "it has no source of updates. Set 'server' or 'source' in /etc/martlet/update.conf, or use 'martlet update patches check'"
                 ))
         }
         guard !table.isTrialBoot else { return done(.refused("its boot is not confirmed yet")) }

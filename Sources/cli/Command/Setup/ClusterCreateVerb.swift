@@ -1,14 +1,18 @@
 package import ArgumentParser
 internal import Base
 internal import ClusterCommands
+internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import Daemon
 internal import EventLoop
 internal import Join
 internal import NetworkModel
+internal import Patches
 internal import Provisioner
 internal import Takeover
+internal import UpdateCommands
+internal import Wire
 
 package struct ClusterCreateVerb: Verb {
     package static let examples = [
@@ -45,6 +49,8 @@ package struct ClusterCreateVerb: Verb {
             "A setting of martlet-store(8) for all members. May be repeated.",
             valueName: "key=value"))
     package var storeOption: [String] = []
+    @Flag(help: "Do not let the cluster install Debian's updates by itself.")
+    package var noPatches = false
     @Flag(help: "Do not ask for confirmation.") package var yes = false
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
@@ -79,7 +85,31 @@ package struct ClusterCreateVerb: Verb {
         defer { cluster.close() }
         try ClusterWait(cluster).settle(
             founding.machines, earlier: [], done: "all machines have joined")
-        report(try KnownMachines(in: path).machines.filter { !$0.isPending }, path, config, session)
+        let machines = try KnownMachines(in: path).machines.filter { !$0.isPending }
+        report(machines, path, config, patches: turnPatchesOn(cluster), session)
+    }
+
+    /// The cluster works without them, so a failure is only reported. A repeated command leaves an
+    /// operator's choice alone.
+    private func turnPatchesOn(_ cluster: CommandContext) -> (window: String?, notice: String) {
+        var change = PatchChange()
+        change.isOn = true
+        do throws(CommandError) {
+            var patches = try cluster.updateCluster().patches
+            if !noPatches, patches.settings.since == 0 {
+                patches = try PatchSetup(cluster).turnOn(change, builder: nil).patches
+            }
+            guard patches.settings.on else {
+                return (
+                    nil,
+                    "Debian's updates are not installed until you run 'martlet update patches on'."
+                )
+            }
+            let advice = " To change that, see 'martlet update patches --help'."
+            return (patches.windowText, PatchSetup.notice(patches) + advice)
+        } catch {
+            return (nil, "Debian's updates are not installed: \(error.message).")
+        }
     }
 
     /// The folder is not made in the present directory, where a build or a commit could pick up its keys.
@@ -170,7 +200,8 @@ package struct ClusterCreateVerb: Verb {
     }
 
     private func report(
-        _ machines: [PlannedMachine], _ path: String, _ config: String, _ session: CommandContext
+        _ machines: [PlannedMachine], _ path: String, _ config: String,
+        patches: (window: String?, notice: String), _ session: CommandContext
     ) {
         let context = ((try? UserContext(session))?.name).map { " --context \($0)" } ?? ""
         let lines =
@@ -179,11 +210,13 @@ package struct ClusterCreateVerb: Verb {
                 "",
                 "Keep \(path) secret, and keep a copy of it elsewhere. It has the cluster's keys:",
                 "without it, you cannot add a machine, read a backup, or recover from the loss of the members.",
+                "", patches.notice,
             ] + machines.dnsRecords + ["", "Next: martlet compose up\(context)"]
         session.print(
             Rendering.object([
                 ("machines", machines.json), ("directory", .string(path)),
                 ("config", .string(config)),
+                ("patch_window", patches.window.map(JSON.string) ?? .null),
             ]),
             or: lines.joined(separator: "\n"))
     }

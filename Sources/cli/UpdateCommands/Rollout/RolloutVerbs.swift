@@ -7,6 +7,7 @@ internal import EventLoop
 internal import ReleaseBundle
 internal import RolloutEngine
 internal import UpdateOperations
+internal import Wire
 
 /// The flags that `plan` and `rollout` share.
 package struct RolloutFlags: ParsableArguments {
@@ -128,6 +129,12 @@ package struct UpdateRolloutVerb: Verb {
         try session.confirm(
             yes,
             "reboot \(counted(plan.steps.count, "machine")) into \(plan.draft.subject)")
+        if let bundle = files.first,
+            let warning = try PatchSetup(session).pushBuilder(
+                beside: bundle.path, of: plan.draft.version)
+        {
+            session.note("warning: \(warning)")
+        }
         try start(plan, files, session)
         try follow(session)
     }

@@ -7,6 +7,7 @@ package struct UpdateNoun: ParsableCommand {
             "update", "Update the operating system of one machine or of the cluster.",
             [
                 UpdateStatusVerb.self, UpdatePlanVerb.self, UpdateRolloutVerb.self,
+                PatchesNoun.self,
                 UpdatePauseVerb.self,
                 UpdateResumeVerb.self, UpdateAbortVerb.self, UpdateCheckVerb.self,
                 UpdateInstallVerb.self,

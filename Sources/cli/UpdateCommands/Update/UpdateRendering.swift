@@ -23,7 +23,7 @@ extension UpdateStatusResponse {
         }
         return
             (["\(machine.printable): \(activityText.printable)", table.text]
-            + problems.map(\.printable))
+            + (problems + patches).map(\.printable))
             .joined(
                 separator: "\n")
     }

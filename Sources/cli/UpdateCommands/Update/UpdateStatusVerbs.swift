@@ -4,6 +4,7 @@ internal import Client
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import Patches
 internal import UpdateOperations
 internal import Wire
 
@@ -15,8 +16,9 @@ package struct UpdateStatusVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "status", "Show the releases in a machine's two slots.",
-            more: "With --all, the exit code is 1 if a machine does not respond.")
+            "status", "Show the releases in a machine's two slots, and the state of patches.",
+            more: "With --all, the exit code is 1 if a machine does not respond. --all is the "
+                + "default on a computer without Martlet's daemons.")
     }
 
     @OptionGroup package var target: UpdateTargetFlags
@@ -24,6 +26,12 @@ package struct UpdateStatusVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
+        var target = target
+        if target.arguments.isEmpty, !Descriptor.exists("/run/martlet"),
+            !Descriptor.exists("/run/martlet-update")
+        {
+            target.all = true
+        }
         let answers = try UpdateTargetFlags.ask(try target.resolveAll(session), session) {
             $0.updateStatus(within: $1, then: $2)
         }
@@ -34,8 +42,8 @@ package struct UpdateStatusVerb: Verb {
                 table.add(
                     [answer.target.machine] + ((try? answer.result.get())?.row ?? ["no answer"]))
             }
-            return ([table.text] + ((try? session.updateCluster())?.notices ?? [])).joined(
-                separator: "\n")
+            let notices = (try? session.updateCluster()).map { PatchStatus($0).lines + $0.notices }
+            return ([table.text] + (notices ?? [])).joined(separator: "\n")
         }
     }
 }

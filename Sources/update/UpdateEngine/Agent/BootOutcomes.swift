@@ -88,7 +88,7 @@ extension UpdateAgent {
         return ReleaseVersion(journal.floor) > ReleaseVersion(running) ? journal.floor : running
     }
 
-    /// For the store, without the address and the keys.
+    /// For the store, without the address.
     package func record(_ view: MachineView) -> UpdateRecord {
         var record = UpdateRecord(
             version: view.table.runningRelease, confirmed: !view.table.isTrialBoot,
@@ -103,6 +103,7 @@ extension UpdateAgent {
             record.updated = running??.booted ?? 0
         }
         describeRollout(in: &record, view)
+        describePatches(in: &record, view)
         return record
     }
 

@@ -1,6 +1,7 @@
 package import Base
 package import BootSlots
 package import ClusterModel
+internal import Patches
 package import Wire
 
 /// All that an agent knows besides its journal.
@@ -11,6 +12,8 @@ package struct MachineView: Sendable {
     package var table: SlotTable
     package var bootFailure: BootFailure?
     package var bundles: [CachedBundle] = []
+    /// The fingerprints of the release keys that it trusts.
+    package var keys: [String] = []
     /// Nil while the store cannot be read.
     package var cluster: ClusterView?
     package var isWorker = false
@@ -18,6 +21,9 @@ package struct MachineView: Sendable {
     /// Seconds since 1970: the clock, and when the running image was built.
     package var time: UInt64
     package var buildTime: UInt64 = 0
+    /// Of the running image, as in `UpdateRecord`.
+    package var newestPackage: UInt64 = 0
+    package var hasGenericKernel = false
     /// Seconds that the maintenance windows' time zone is ahead of UTC.
     package var utcOffset = 0
 
@@ -48,7 +54,14 @@ package struct MachineView: Sendable {
 
     /// The other machines that have the bundle, by name.
     func peers(with candidate: Candidate) -> [String] {
-        cluster?.machines { $0.bundles.contains(where: candidate.matches) }.filter { $0 != name }
-            ?? []
+        cluster?.machines { $0.bundles.contains { isUsable($0, as: candidate) } }
+            .filter { $0 != name } ?? []
+    }
+
+    /// The cluster's key changes with its CA, and the bundles of the old one stay in the caches.
+    func isUsable(_ bundle: CachedBundle, as candidate: Candidate) -> Bool {
+        candidate.matches(bundle)
+            && (PatchVersion(bundle.version).number == 0 && cluster?.patches.settings.on != true
+                || bundle.isTrusted(by: keys))
     }
 }

@@ -6,7 +6,7 @@ internal import Wire
 /// With the strategy `cluster`, a machine only downloads what its source offers, and says so in its
 /// record. The leading scheduler makes a rollout of that.
 extension UpdateAgent {
-    var followsSource: Bool { policy.hasSource && policy.strategy == .cluster }
+    var followsSource: Bool { followsPatches || policy.hasSource && policy.strategy == .cluster }
 
     mutating func prepareOffer(_ view: MachineView) -> Action? {
         if let download = stage(offer, for: nil, installs: false, view) { return download }

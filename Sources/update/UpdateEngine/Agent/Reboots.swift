@@ -48,14 +48,16 @@ extension UpdateAgent {
     }
 
     func isInWindow(_ view: MachineView) -> Bool {
+        if usesClusterWindow(view) { return isInClusterWindow(view) }
         let time = Int(view.time) + view.utcOffset
         return policy.windows.isEmpty || policy.windows.contains { $0.contains(localTime: time) }
     }
 
     mutating func awaitWindow(_ view: MachineView) -> Bool {
         guard !isInWindow(view) else { return true }
-        progress =
-            "waiting for a maintenance window (\(policy.windows.map(\.text).joined(separator: "; ")))"
+        let own = policy.windows.map(\.text).joined(separator: "; ")
+        let windows = usesClusterWindow(view) ? view.cluster?.patches.windowText : own
+        progress = "waiting for a maintenance window" + (windows.map { " (\($0))" } ?? "")
         return false
     }
 

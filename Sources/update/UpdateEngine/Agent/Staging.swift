@@ -40,8 +40,9 @@ extension UpdateAgent {
     }
 
     func cachedBundle(of candidates: [Candidate], _ view: MachineView) -> CachedBundle? {
-        candidates.filter { !hasFailed($0) }.compactMap { view.bundles.first(where: $0.matches) }
-            .first
+        candidates.filter { !hasFailed($0) }.compactMap { candidate in
+            view.bundles.first { view.isUsable($0, as: candidate) }
+        }.first
     }
 
     private func hasFailed(_ candidate: Candidate) -> Bool {

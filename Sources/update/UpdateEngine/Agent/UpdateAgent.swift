@@ -25,6 +25,8 @@ package struct UpdateAgent: Sendable {
         /// One round of the checks of a trial boot.
         case checkHealth
         case releaseLock
+        /// It ends when the job has started.
+        case startPatchJob
     }
 
     package enum Outcome: Equatable, Sendable {
@@ -57,6 +59,9 @@ package struct UpdateAgent: Sendable {
     var nextCheck = Instant.never
     var sourceFailures = 0
     var offer: [Candidate] = []
+    /// As the store last said.
+    var followsPatches = false
+    var nextPatchJob = Instant.zero
     /// Of the last automatic rollout that this daemon has seen.
     var lastAutomaticVersion = ""
     /// The present action withdraws a release that nothing speaks against.
@@ -86,6 +91,7 @@ package struct UpdateAgent: Sendable {
         self.journal = journal
         generator = SeededGenerator(seed: seed, name: "update")
         self.journal.redact()
+        followsPatches = takesPatches && journal.offer != nil
         let limit = isInterrupted ? 1 : min(Limits.firstCheck, policy.checkInterval).nanoseconds
         if policy.hasSource { nextCheck = now + Instant.Span(nanoseconds: generator.below(limit)) }
     }
@@ -98,7 +104,9 @@ package struct UpdateAgent: Sendable {
     package mutating func next(_ view: MachineView) -> Action? {
         guard !isRebooting else { return nil }
         defer { (survey, isHealthy) = (nil, false) }
+        if journal.floor.isEmpty, journal.installed == 0 { journal.installed = view.time }
         settle(view)
+        followPatches(view)
         checkForAutomaticRollout(view)
         progress = view.table.isTrialBoot ? "verifying its boot" : ""
         guard !view.table.isTrialBoot else { return nil }
@@ -116,13 +124,13 @@ package struct UpdateAgent: Sendable {
         let action =
             rolloutAction(view) ?? sourceAction(view) ?? reboot.flatMap { pursue($0, view) }
         describeOffer(view)
-        return action ?? dueCheck(view)
+        return action ?? dueCheck(view) ?? duePatchJob(view)
     }
 
     package func isCheckDue(at now: Instant) -> Bool { now >= nextCheck }
 
     private func dueCheck(_ view: MachineView) -> Action? {
-        isCheckDue(at: view.now) ? .check : nil
+        policy.hasSource && isCheckDue(at: view.now) ? .check : nil
     }
 
     /// The reason of the wait that has just ended, so that `progress` does not change with each attempt.
@@ -139,6 +147,7 @@ package struct UpdateAgent: Sendable {
         isPostponing = false
         switch (action, outcome) {
         case (.report, _): reports.removeFirst()
+        case (.startPatchJob, _): nextPatchJob = view.now + Limits.patchJobRetry
         case (.check, _): finishCheck(outcome, view)
         case (.download(let candidate, _), _): finishDownload(candidate, outcome, view)
         case (.install(let bundle, _), _): finishInstall(bundle, outcome, view)

@@ -132,7 +132,7 @@ final class DashboardAPI {
         case ("releases", 1, _):
             exchange.answer(
                 JSON([
-                    "rollout": view.rollout, "files": uploads.json,
+                    "rollout": view.rollout, "patches": view.patches, "files": uploads.json,
                     "applications": mirror.database.applicationsJSON,
                 ]))
         case ("events", 1, _):

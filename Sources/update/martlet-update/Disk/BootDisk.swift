@@ -18,6 +18,9 @@ struct BootDisk: Sendable {
     let runningRelease: String
     /// Of the running image, in seconds since 1970.
     let buildTime: UInt64
+    /// As in `UpdateRecord`.
+    let newestPackage: UInt64
+    let hasGenericKernel: Bool
 
     /// Nil if this machine was not booted from the image.
     init?() {
@@ -27,6 +30,10 @@ struct BootDisk: Sendable {
         let line = Self.text(of: Paths.osRelease).split(whereSeparator: \.isNewline)
             .last { $0.hasPrefix("IMAGE_VERSION=") }
         runningRelease = line?.trimmingPrefix("IMAGE_VERSION=").filter { !"\"'".contains($0) } ?? ""
+        let packages = PackageList(Array(Self.text(of: PackageList.path).utf8))
+        (newestPackage, hasGenericKernel) = (
+            packages?.newest ?? 0, packages?.hasGenericKernel == true
+        )
         var status = stat()
         buildTime =
             unsafe stat(Paths.osRelease, &status) == 0 ? UInt64(clamping: status.st_mtim.tv_sec) : 0
@@ -68,7 +75,7 @@ struct BootDisk: Sendable {
         guard !keys.isEmpty else {
             throw .refused("no release key is trusted: \(Paths.releaseKeys) has no Ed25519 key")
         }
-        return keys
+        return keys + [ClusterKey.trusted].compactMap { $0 }
     }
 
     private func entryNames() throws(UpdateError) -> [String] {

@@ -15,17 +15,18 @@ enum BundleCache {
             guard words.count == 3,
                 let size = try? DiskFile("\(Paths.cache)/\(name)", O_RDONLY).size()
             else { return nil }
+            let header = header(of: "\(Paths.cache)/\(name)")
             return CachedBundle(
                 version: words[0], baseVersion: words[1], content: words[2], size: UInt64(size),
-                clusterVersions: clusterVersions(of: "\(Paths.cache)/\(name)"))
+                clusterVersions: header?.clusterVersions, signers: header?.signers ?? [])
         }
     }
 
     /// By path, so that each bundle's header is read once.
-    private static let knownVersions = Mutex<[String: ClusterVersionRange?]>([:])
+    private static let headers = Mutex<[String: CachedBundle?]>([:])
 
-    private static func clusterVersions(of path: String) -> ClusterVersionRange? {
-        if let known = knownVersions.withLock({ $0[path] }) { return known }
+    private static func header(of path: String) -> CachedBundle? {
+        if let known = headers.withLock({ $0[path] }) { return known }
         var reader = BundleReader(trust: .anySigner, depth: .stored)
         let file = try? DiskFile(path, O_RDONLY)
         while reader.header == nil,
@@ -33,9 +34,9 @@ enum BundleCache {
         {
             do { _ = try reader.next(from: &input) } catch { break }
         }
-        let range = reader.header?.manifest.clusterVersions.map { ClusterVersionRange($0) }
-        knownVersions.withLock { $0[path] = .some(range) }
-        return range
+        let header = reader.header.map(CachedBundle.init)
+        headers.withLock { $0[path] = .some(header) }
+        return header
     }
 
     static var partialFiles: [String] { names.filter { $0.hasSuffix(".part") } }
@@ -58,7 +59,7 @@ enum BundleCache {
     static func remove(_ bundles: [CachedBundle]) {
         for bundle in bundles {
             try? SmallFile.remove(path(of: bundle))
-            knownVersions.withLock { $0[path(of: bundle)] = nil }
+            headers.withLock { $0[path(of: bundle)] = nil }
         }
     }
 }
@@ -180,6 +181,7 @@ extension CachedBundle {
         self.init(
             version: manifest.version, baseVersion: manifest.baseVersion ?? "",
             content: manifest.content, size: UInt64(header.bundleSize),
-            clusterVersions: manifest.clusterVersions.map { ClusterVersionRange($0) })
+            clusterVersions: manifest.clusterVersions.map { ClusterVersionRange($0) },
+            signers: header.signers.map(\.fingerprint))
     }
 }

@@ -1,0 +1,154 @@
+package import ClusterModel
+internal import ReleaseBundle
+package import Wire
+
+/// What follows from the cluster's records for patches. The view needs `RecordKind.updating`.
+package struct PatchPlan {
+    let view: ClusterView
+    /// The highest version that a member has confirmed, of those that have a builder and were not
+    /// given up. Nil while patches are off.
+    package private(set) var current: String?
+    package private(set) var builder: ReleaseBuilder?
+
+    package init(_ view: ClusterView) {
+        self.view = view
+        guard view.patches.settings.on else { return }
+        let rejected = view.rejectedVersions
+        for member in view.updateRecords.values
+        where member.buildsPatches && member.confirmed && !rejected.contains(member.version) {
+            guard let own = settings.builders.first(where: { $0.isFor(member) }),
+                current.map({ ReleaseVersion($0) < ReleaseVersion(member.version) }) ?? true
+            else { continue }
+            (current, builder) = (member.version, own)
+        }
+    }
+
+    var settings: PatchSettings { view.patches.settings }
+    var record: PatchRecord { view.patches.record }
+
+    /// The release that has been built, and waits for its rollout.
+    package var waiting: PatchRelease? {
+        guard let release = record.release, let current, !record.withdrawn,
+            PatchVersion(release.version).base == builder?.version,
+            ReleaseVersion(current) < ReleaseVersion(release.version),
+            !view.rejectedVersions.contains(release.version)
+        else { return nil }
+        return release
+    }
+
+    /// A rollout that has begun to change machines.
+    var busyRollout: ReleaseRollout? { view.activeRollout.flatMap { $0.isPlanning ? nil : $0 } }
+
+    // MARK: What machines take
+
+    /// Whether the cluster's releases are for this machine.
+    package func serves(_ machine: UpdateRecord) -> Bool {
+        machine.takesPatches && machine.genericKernel == builder?.genericKernel
+    }
+
+    /// The releases that a machine may take, the best first. A new one catches up before it waits for
+    /// the window. An offer without `content` is for any build of its version.
+    package func offers(isNew: Bool) -> [UpdateOffer] {
+        guard let current else { return [] }
+        let next = waiting.map { [UpdateOffer(version: $0.version, content: $0.content)] } ?? []
+        let own = [UpdateOffer(version: current)]
+        let usual = isNew ? own + next : next + own
+        // A build that ends during a rollout must not take its machines away.
+        guard let rollout = busyRollout, rollout.automatic != nil,
+            (usual.map(\.version) + [record.previous?.version]).contains(rollout.version)
+        else { return usual }
+        return [rollout.offer] + usual
+    }
+
+    /// Whether an online machine has the full bundle, with a signature of one of these keys.
+    func hasBundle(of version: String, signedBy keys: [String]) -> Bool {
+        view.updateRecords.contains { name, machine in
+            view.machines[name] != nil
+                && machine.bundles.contains {
+                    $0.version == version && $0.baseVersion.isEmpty && $0.isTrusted(by: keys)
+                }
+        }
+    }
+
+    /// Whether a machine is behind, and no other has a bundle of the cluster's release for it.
+    package var needsBundle: Bool {
+        guard let current, busyRollout == nil else { return false }
+        return view.updateRecords.contains { name, machine in
+            machine.version != current && serves(machine) && view.machines[name] != nil
+                && ReleaseVersion(machine.floor) < ReleaseVersion(current)
+                && machine.offer == nil && machine.hold.isEmpty && !distrustsKey(machine)
+                && !hasBundle(of: current, signedBy: machine.keys)
+        }
+    }
+
+    private func distrustsKey(_ machine: UpdateRecord) -> Bool {
+        guard !record.key.isEmpty else { return false }
+        return ReleaseKey(pem: record.key).map { !machine.keys.contains($0.fingerprint) } ?? true
+    }
+
+    // MARK: The job
+
+    /// The member that runs the job next. The last one has the builder's image already, and after a
+    /// failure the next one tries.
+    package var jobMachine: String? {
+        let able = view.machines {
+            $0.buildsPatches && $0.confirmed && $0.version == current
+                && $0.genericKernel == builder?.genericKernel
+        }.filter { view.machines[$0] != nil && view.rebootLocks[$0] == nil }
+        guard let run = record.run, let last = able.firstIndex(of: run.machine) else {
+            return able.max { view.machines[$0]!.memory < view.machines[$1]!.memory }
+        }
+        return able[(last + (run.failures > 0 ? 1 : 0)) % able.count]
+    }
+
+    /// For a job that is due and does not run.
+    package var reasonForNoJob: String {
+        guard view.updateRecords.values.contains(where: serves) else {
+            return "no machine takes patches, because each has a source or another strategy"
+        }
+        return jobMachine.map { "martlet-patch.service does not start on '\($0)'" }
+            ?? "no member with version \(current ?? "") is online and at rest"
+    }
+
+    /// Whether the job should start. `time` is in seconds since 1970, and `interval` in seconds.
+    package func isJobDue(at time: UInt64, every interval: UInt64 = PatchLimits.day) -> Bool {
+        guard current != nil, view.patches.job == nil,
+            view.updateRecords.values.contains(where: serves)
+        else { return false }
+        guard settings.generation == record.run?.generation ?? 0 else { return true }
+        guard let run = record.run else {
+            return needsBundle
+                || hasPassed(min(PatchLimits.firstCheck, interval), since: settings.since, at: time)
+        }
+        let end = max(run.started, run.ended)
+        guard run.failures == 0 else {
+            let doublings = needsBundle ? 0 : min(run.failures - 1, 16)
+            let pause = min(PatchLimits.firstBackoff << doublings, interval)
+            return hasPassed(pause, since: end, at: time)
+        }
+        if hasPassed(interval, since: end, at: time) { return true }
+        guard hasPassed(PatchLimits.spacing, since: end, at: time), busyRollout == nil else {
+            return false
+        }
+        return record.checkedVersion != current || needsBundle
+            || jobMachine.flatMap { view.updateRecords[$0] }.map(distrustsKey) == true
+    }
+
+    /// A time that a wrong clock has put far ahead holds nothing up.
+    private func hasPassed(_ seconds: UInt64, since start: UInt64, at time: UInt64) -> Bool {
+        time >= start ? time - start >= seconds : start - time > PatchLimits.day
+    }
+}
+
+extension ReleaseBuilder {
+    func isFor(_ machine: UpdateRecord) -> Bool {
+        PatchVersion(machine.version).base == version && machine.genericKernel == genericKernel
+    }
+}
+
+extension CachedBundle {
+    /// It counts as trusted if its signers or the keys are not known.
+    package func isTrusted(by keys: [String]) -> Bool {
+        signers.isEmpty || keys.isEmpty || signers.contains(where: keys.contains)
+    }
+}
