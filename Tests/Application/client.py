@@ -1,8 +1,9 @@
 """The sample application's client. It adds rows until SIGTERM, and writes each outcome to a ledger.
 
-usage: client.py [--domain NAME --ca FILE] LEDGER ADDRESS …
+usage: client.py [--domain NAME --ca FILE] [--front-page] LEDGER ADDRESS …
 
-With --domain it speaks HTTPS, and requires a certificate for that name from this CA.
+With --domain it speaks HTTPS, and requires a certificate for that name from this CA. With --front-page it only asks
+for that page, which needs no database.
 
 The requests go to the addresses in turn. As a browser does with a name that has several addresses, the client tries
 the next if it cannot connect. A request that has been sent is never repeated.
@@ -39,21 +40,23 @@ def connect(addresses, port):
     raise ConnectionError("no machine accepts a connection")
 
 
-def add_row(addresses, domain, tls):
-    row, address = uuid.uuid4().hex, None
+def request(addresses, domain, tls, front_page):
+    row, address, began = uuid.uuid4().hex, None, time.monotonic()
+    method, path, status = ("GET", "/", 200) if front_page else ("POST", f"/rows/{row}", 201)
     try:
         with contextlib.closing(connect(addresses, 443 if domain else 80)) as connection:
             address = connection.host
             if domain:
                 connection.sock = tls.wrap_socket(connection.sock, server_hostname=domain)
-            connection.request("POST", f"/rows/{row}", headers={"Host": domain or address})
+            connection.request(method, path, headers={"Host": domain or address})
             answer = connection.getresponse()
             body = answer.read()
     except (OSError, http.client.HTTPException) as error:
         return Entry(time.monotonic(), row, address, error=repr(error))
-    if answer.status != 201:
+    if answer.status != status:
         return Entry(time.monotonic(), row, connection.host, error=f"status {answer.status}")
-    return Entry(time.monotonic(), row, connection.host, used_cache=json.loads(body)["visits"] is not None)
+    now, used_cache = time.monotonic(), not front_page and json.loads(body)["visits"] is not None
+    return Entry(now, row, connection.host, used_cache=used_cache, seconds=now - began)
 
 
 def send(ledger, addresses, site, thread, ended):
@@ -62,17 +65,18 @@ def send(ledger, addresses, site, thread, ended):
         turn, due = (turn + 1) % len(addresses), time.monotonic() + INTERVAL
         if thread > 0 and os.path.exists(f"{ledger.path}.light"):
             continue
-        ledger.append(add_row(addresses[turn:] + addresses[:turn], *site))
+        ledger.append(request(addresses[turn:] + addresses[:turn], *site))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--domain")
     parser.add_argument("--ca")
+    parser.add_argument("--front-page", action="store_true")
     parser.add_argument("ledger", type=Ledger)
     parser.add_argument("addresses", nargs="+")
     options = parser.parse_args()
-    site = options.domain, options.domain and ssl.create_default_context(cafile=options.ca)
+    site = options.domain, options.domain and ssl.create_default_context(cafile=options.ca), options.front_page
     ended = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
     for thread in range(THREADS):

@@ -20,6 +20,8 @@ class Entry:
     # None if the row was acknowledged. The row of a failed request may exist or not.
     error: str | None = None
     used_cache: bool = False
+    # How long an answer took.
+    seconds: float = 0
 
 
 @dataclasses.dataclass(frozen=True)

@@ -34,6 +34,14 @@ import UpdateSimulation
             })
     }
 
+    @Test(arguments: [[UInt64(3), 6], [64, 72, 100]])
+    func theClusterPatchesItself(seeds: [UInt64]) {
+        let reports = seeds.map { UpdateSimulation.run(.patches, seed: $0) }
+        #expect(reports.compactMap(\.violation) == [])
+        #expect(reports.allSatisfy { $0.builds >= 2 })
+        #expect(reports.contains { $0.rollbacks > 0 && $0.completions > 0 })
+    }
+
     @Test(arguments: PlantedBug.allCases) func plantedBugsAreFound(bug: PlantedBug) {
         #expect(
             (1...2_000).contains {

@@ -77,6 +77,7 @@ extension SimulatedUpdater {
         case .survey: return .surveyed(environment.survey(for: name))
         case .requestLock(let record): environment.requestLock(record, for: name)
         case .releaseLock: environment.releaseLock(of: name)
+        case .startPatchJob: environment.startPatchJob(on: name)
         case .checkHealth: return isHealthy ? .done : .unhealthy("broken", checks: [])
         case .reboot:
             environment.willReboot(name)
@@ -86,7 +87,7 @@ extension SimulatedUpdater {
     }
 
     private func install(_ bundle: CachedBundle) throws(Interruption) {
-        let release = Int(bundle.version)!
+        let release = SimulatedLoader.release(of: bundle.version)
         if fallenBack.contains(release), environment.scenario == .machine {
             environment.fail("\(name) installs the failed release \(release) again")
         }

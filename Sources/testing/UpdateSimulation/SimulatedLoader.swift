@@ -5,10 +5,12 @@ struct SimulatedLoader {
     struct Entry {
         var name: String
         var slot: BootSlot
-        var release: Int
+        var version: String
         var sequence: Int
         /// Nil for a confirmed entry.
         var tries: (left: Int, done: Int)?
+
+        var release: Int { SimulatedLoader.release(of: version) }
 
         /// The file's name after the loader has counted a try.
         var countedName: String {
@@ -28,7 +30,8 @@ struct SimulatedLoader {
             let counter = Self.numbers(in: name.utf8)
             return Entry(
                 name: name, slot: name.hasPrefix("martlet-a") ? .a : .b,
-                release: Self.numbers(in: lines[0])[0], sequence: Self.numbers(in: lines[2])[0],
+                version: String(decoding: lines[0].split(separator: 0x20).last!, as: UTF8.self),
+                sequence: Self.numbers(in: lines[2])[0],
                 tries: counter.first.map { ($0, counter.count > 1 ? counter[1] : 0) })
         }
         entries = parsed.sorted {
@@ -37,6 +40,9 @@ struct SimulatedLoader {
             )
         }
     }
+
+    /// What the blocks of a version hold: 2 for "2", and 3 for the cluster's own "1-0.2".
+    static func release(of version: String) -> Int { numbers(in: version.utf8).reduce(0, +) }
 
     private static func numbers(in text: some Collection<UInt8>) -> [Int] {
         text.split { !(0x30...0x39).contains($0) }.map { $0.reduce(0) { $0 * 10 + Int($1 - 0x30) } }

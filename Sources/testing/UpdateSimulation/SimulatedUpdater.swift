@@ -23,6 +23,7 @@ package class SimulatedUpdater {
 
     private(set) var running = BootSlot.a
     package private(set) var release = 1
+    private(set) var version = "1"
     private(set) var boots = 0
     /// Nil while the machine is off.
     var agent: UpdateAgent?
@@ -45,7 +46,7 @@ package class SimulatedUpdater {
         let table =
             cachedTable
             ?? SlotTable(
-                running: running, runningRelease: "\(release)",
+                running: running, runningRelease: version,
                 files: disk.visible.entries.sorted(by: <).map {
                     EntryFile(name: $0.key, text: $0.value)
                 })
@@ -63,8 +64,10 @@ package class SimulatedUpdater {
     package var activity: String { agent?.progress ?? "off" }
 
     /// Takes a release as an operator uploads it.
-    package func receive(release: Int) {
-        bundles.append(CachedBundle(version: "\(release)", content: "\(release)"))
+    package func receive(release: Int) { receive("\(release)") }
+
+    func receive(_ version: String, deltaFrom base: String = "") {
+        bundles.append(CachedBundle(version: version, baseVersion: base, content: version))
     }
 
     /// Asks for a coordinated reboot.
@@ -105,6 +108,7 @@ package class SimulatedUpdater {
         let entry = try runLoader(entries)
         if entry.tries != nil { try countTry() }
         (running, release, boots, cachedTable) = (entry.slot, entry.release, boots + 1, nil)
+        version = entry.version
         environment.didBoot(name, release: release)
         try environment.mayCutPower()
         guard environment.behaviour(of: release, on: name) != .panics else { return powerOff() }

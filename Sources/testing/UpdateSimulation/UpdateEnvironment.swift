@@ -38,10 +38,17 @@ package protocol UpdateEnvironment: AnyObject {
     /// A record that the machine has already stays as it is.
     func requestLock(_ record: RebootRecord, for machine: String)
     func releaseLock(of machine: String)
+    func startPatchJob(on machine: String)
 
     func willReboot(_ machine: String)
     func didPowerOff(_ machine: String)
     func didBoot(_ machine: String, release: Int)
+}
+
+extension UpdateEnvironment {
+    package func startPatchJob(on machine: String) {
+        fail("\(machine) starts a job, and patches are off")
+    }
 }
 
 extension RebootSurvey {
@@ -72,6 +79,6 @@ extension World: UpdateEnvironment {
     func didPowerOff(_ name: String) { machine(name).stopWorkloads() }
 
     func didBoot(_ name: String, release: Int) {
-        if release == 2, scenario != .machine { touched(.release, name) }
+        if machine(name).change == 2, scenario != .machine { touched(.release, name) }
     }
 }

@@ -1,7 +1,7 @@
 /// Runs updates on simulated machines whose power fails at random steps.
 ///
 /// The decisions are those that ship: `UpdateAgent`, `SlotWriter`, `SlotTable`, `BootGate`,
-/// `LoaderUpdate`, all of `RolloutEngine` with the health rule, and the scheduler's `Controller`. The
+/// `LoaderUpdate`, `Patches`, all of `RolloutEngine` with the health rule, and the scheduler's `Controller`. The
 /// models are the disk, which tears and forgets what was not synced, systemd-boot, GRUB, the source, the
 /// store, and in `Cluster/` the applications, provisioning and the operator.
 ///
@@ -27,6 +27,10 @@ package enum UpdateSimulation {
         /// Such a cluster, or one machine with applications, follows a source through a release that
         /// may be bad, and then a good one.
         case automatic
+        /// The same without a source: the cluster builds those releases from an archive.
+        case patches
+
+        var isAutomatic: Bool { self == .automatic || self == .patches }
     }
 
     package struct Report: Equatable, Sendable {
@@ -39,6 +43,7 @@ package enum UpdateSimulation {
         package var rollbacks = 0
         package var halts = 0
         package var restores = 0
+        package var builds = 0
         /// Of the longest rollout: as it was planned, and as it ran.
         package var plannedWaves = 0
         package var waves = 0

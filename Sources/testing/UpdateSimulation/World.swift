@@ -39,6 +39,9 @@ final class World {
     var offered = 2
     /// When the source stops offering release 2.
     var offerEnd: UInt64?
+    var patchJob: SimulatedPatchJob?
+    /// For each version that the cluster has built, what `offered` was.
+    var builds: [String: Int] = [:]
     private(set) var hasStore = true
     private(set) var kinds: [RolloutKind] = []
     /// Whether the operator pauses and restores, and whether that or a joining machine has happened.
@@ -69,8 +72,8 @@ final class World {
         isCalm = options.isCalm
         firmware = Firmware.allCases[Int(seed % 3)]
         generator = SeededGenerator(seed: seed, name: "updates")
-        let isAlone = scenario == .machine || scenario == .automatic && seed % 4 == 0
-        let drawn = isAlone ? 1 : 5 + Int(generator.below(scenario == .automatic ? 2 : 8))
+        let isAlone = scenario == .machine || scenario.isAutomatic && seed % 4 == 0
+        let drawn = isAlone ? 1 : 5 + Int(generator.below(scenario.isAutomatic ? 2 : 8))
         let count = scenario == .machine ? 1 : options.machines ?? drawn
         let members = (1...min(count, 3)).map { "m\($0)" }
         (self.members, names) = (
@@ -91,12 +94,14 @@ final class World {
         } else {
             setUpCluster()
         }
-        if scenario == .automatic { setUpSource() }
+        if scenario.isAutomatic { setUpSource() }
     }
 
     /// The operator rolls out a harmless cloud-config at most.
     private func setUpSource() {
-        (policy.hasSource, policy.strategy, policy.checkInterval) = (true, .cluster, .seconds(20))
+        (policy.hasSource, policy.strategy) = (scenario == .automatic, .cluster)
+        (policy.checkInterval, policy.patchInterval) = (.seconds(20), .seconds(20))
+        if scenario == .patches { setUpPatches() }
         (offered, behaviours[3], configEffect) = (1, .good, .nothing)
         kinds.removeAll { $0 == .release }
         if names.count == 1 { fragile = nil }
@@ -151,7 +156,8 @@ final class World {
     // MARK: What is wrong with the changes
 
     func behaviour(of release: Int, on machine: String) -> Behaviour {
-        fragile ?? machine == machine ? behaviours[release] : .good
+        let change = scenario == .patches ? builds["1-0.\(release - 1)"] ?? 1 : release
+        return fragile ?? machine == machine ? behaviours[change] : .good
     }
 
     func configEffect(on machine: String) -> SimulatedProvisioning.Effect {
@@ -165,7 +171,7 @@ final class World {
             return false
         }
         return kind == .release
-            ? breaksApplication && machine.release == 2
+            ? breaksApplication && machine.change == 2
             : configEffect == .breaksApplication && machine.config.generation == 2
     }
 
@@ -272,11 +278,12 @@ final class World {
         }
         available = Set(
             applications.map(\.service).filter { $0 == "db" && healthyInstances(of: $0) > 0 })
+        runPatchJob()
         operate()
     }
 
     private func operate() {
-        if scenario == .automatic { operateSource() }
+        if scenario.isAutomatic { operateSource() }
         guard scenario == .machine else {
             return time == Self.startTime ? beginRollouts() : operateRollouts()
         }
@@ -286,7 +293,7 @@ final class World {
 
     var state: String {
         let lines = machines.filter { $0.agent?.progress != "" }.prefix(12).map {
-            "\($0.name) runs \($0.release) and is '\($0.agent?.progress ?? "off")'"
+            "\($0.name) runs \($0.version) and is '\($0.agent?.progress ?? "off")'"
         }
         let rollouts = RolloutKind.allCases.compactMap { kind in
             cluster[kind].map {
@@ -321,7 +328,7 @@ final class World {
         (scenario == .machine
             ? offered == Self.lastRelease && hasOfferEnded
             : hasBegun && RolloutKind.allCases.allSatisfy { cluster.active($0) == nil })
-            && (scenario != .automatic || offered == 3 && hasDealtWithOffer) && isSettled
+            && (!scenario.isAutomatic || offered == 3 && hasDealtWithOffer) && isSettled
     }
 
     func survey(for machine: String) -> RebootSurvey {

@@ -6,7 +6,7 @@ internal import UpdateSimulation
 struct UpdateFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Simulate updates under power cuts instead: 'machine', 'rollout' or 'automatic'.",
+            "Simulate updates under power cuts instead: 'machine', 'rollout', 'automatic' or 'patches'.",
             valueName: "scenario"))
     var update: UpdateSimulation.Scenario?
 

@@ -85,7 +85,7 @@ extension World {
         {
             fail("the rollout has passed its deadline: \(state)")
         }
-        if isBadEverywhere(rollout.kind), rollout.version != "3", !hasInterference,
+        if isBadEverywhere(rollout.kind), change(in: rollout.version) != 3, !hasInterference,
             !rollout.rollingBack,
             rollout.machines.contains(where: { $0.stage == .done })
         {
@@ -121,7 +121,7 @@ extension World {
 
     /// When all has ended. A restore makes a rollout forget what it has changed.
     func checkEnd() {
-        if scenario == .automatic { checkOutcomeOfOffer() }
+        if scenario.isAutomatic { checkOutcomeOfOffer() }
         for kind in kinds {
             guard let rollout = cluster[kind], kind == .release || report.restores == 0 else {
                 continue

@@ -14,6 +14,7 @@ final class SimulatedMachine: SimulatedUpdater {
     /// Whether the store has its record.
     private(set) var isRegistered = false
 
+    var change: Int { world.change(in: version) }
     var isOnline: Bool { agent != nil && !config.isCutOff }
     var isStalled: Bool { world.time < stallEnd }
     /// Whether its store member counts for the quorum.

@@ -11,14 +11,15 @@ extension World {
     /// Every machine runs the offered release, or the cluster has given it up.
     var hasDealtWithOffer: Bool {
         cluster.activeRollout == nil
-            && (isOfferRejected || machines.allSatisfy { $0.release == offered })
+            && (isOfferRejected || machines.allSatisfy { $0.change == offered })
     }
 
     /// After a restore, only the machines remember it.
     private var isOfferRejected: Bool {
-        cluster.rejectedVersions.contains("\(offered)")
+        let isOffered = { (version: String) in self.change(in: version) == self.offered }
+        return cluster.rejectedVersions.contains(where: isOffered)
             || report.restores > 0
-                && machines.contains { $0.journal.rejected.contains("\(offered)") }
+                && machines.contains { $0.journal.rejected.contains(where: isOffered) }
     }
 
     func operateSource() {
@@ -38,12 +39,12 @@ extension World {
     }
 
     private func replaceAutomaticRollout() {
-        guard cluster.activeRollout?.automatic != nil, !isRestored else { return }
-        var release = RolloutPlan.Release(version: "2")
-        release.content = "2"
+        guard let old = cluster.activeRollout, old.automatic != nil, !isRestored else { return }
+        var release = RolloutPlan.Release(version: old.version)
+        release.content = old.version
         let plan = RolloutPlan(.release(release), RolloutPlan.Options(), cluster, at: now)
         guard let rollout = try? plan.rollout(at: now) else { return }
-        machines[machines.count - 1].receive(release: 2)
+        machines[machines.count - 1].receive(old.version)
         write(rollout.writes)
         hasInterference = true
     }
@@ -53,7 +54,7 @@ extension World {
         if offered == 3, isOfferRejected, lastFault == nil {
             fail("the good release 3 was given up: \(state)")
         }
-        if isBadEverywhere(.release), machines.contains(where: { $0.release == 2 }) {
+        if isBadEverywhere(.release), machines.contains(where: { $0.change == 2 }) {
             fail("a bad release was not rolled back: \(state)")
         }
     }

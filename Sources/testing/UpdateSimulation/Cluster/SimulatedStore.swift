@@ -50,6 +50,8 @@ extension World {
     func restore(_ backup: Backup) {
         for kind in RolloutKind.allCases { cluster[kind] = backup.cluster[kind] }
         (cluster.rebootLocks, inputs.requests) = (backup.cluster.rebootLocks, backup.requests)
+        cluster.patches.record = backup.cluster.patches.record
+        (cluster.patches.job, patchJob) = (nil, nil)
         clusterID += 1
         scheduler = nil
         report.restores += 1
