@@ -7,6 +7,7 @@ import re
 import socket
 import stat
 import sys
+import tarfile
 import tempfile
 import uuid
 
@@ -91,6 +92,29 @@ def test_has_no_private_key(image):
         assert release_key not in content, path
         assert content.startswith(b"\x7fELF") or b"PRIVATE KEY-----" not in content, path
     assert [path for path in image.paths if path.name.startswith(("ssh_host_", "authorized_keys"))] == []
+
+
+def test_lists_every_package_with_its_source(image):
+    first, *lines = image.text("usr/share/martlet/debian-packages").splitlines()
+    rows = [line.split("\t") for line in lines]
+    assert rows == sorted(rows) and {len(row) for row in rows} == {4}
+    sources = {name: source for name, _, source, _ in rows}
+    (kernel,) = os.listdir(image.tree / "usr/lib/modules")
+    wanted = {f"linux-image-{kernel}": "linux", "systemd-boot-efi": "systemd", "grub-pc-bin": "grub2"}
+    assert (wanted | {"libc6": "glibc", "nfs-common": "nfs-utils"}).items() <= sources.items()
+    assert 1735689600 < int(first.removeprefix("# newest ")) <= (image.tree / "usr").stat().st_mtime
+
+
+def test_the_builder_has_the_public_key_and_not_the_private(image):
+    with tarfile.open(pathlib.Path(image.disk).with_suffix(".builder.tar")) as archive:
+
+        def blob(descriptor):
+            return archive.extractfile("blobs/" + descriptor["digest"].replace(":", "/"))
+
+        manifest = json.load(blob(json.load(archive.extractfile("index.json"))["manifests"][0]))
+        layer = blob(manifest["layers"][-1]).read()
+    assert image.text("usr/lib/martlet/release-keys/release.pub").encode() in layer
+    assert pathlib.Path(image.key).read_bytes().splitlines()[1] not in layer and b"PRIVATE KEY-----" not in layer
 
 
 def test_has_no_password_and_no_machine_id(image):

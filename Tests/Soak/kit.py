@@ -86,7 +86,8 @@ def test_another_system_builds_it_in_a_container():
     built = subprocess.check_output(["sh", "-ec", script], cwd=ROOT, env=os.environ | variables, text=True).strip()
     subprocess.run(["sha256sum", "--check", f"{built}.sha256"], cwd=os.path.dirname(built), check=True)
     with tarfile.open(built) as archive:
-        assert "martlet-kit-7/release/martlet-7.update" in archive.getnames()
+        names = set(archive.getnames())
+    assert {f"martlet-kit-7/release/martlet-7.{kind}" for kind in ("update", "builder.tar")} <= names
     kit = built.removesuffix(".tar.gz")
     inspect = ["release", "inspect", f"{kit}/release/martlet-7.update", "--trust", f"{kit}/release/release.pub"]
     subprocess.run([f"{kit}/martlet", *inspect], check=True)

@@ -25,12 +25,12 @@ build_in_container() {
     local engine name argument previous="" image=${MARTLET_KIT_IMAGE:-docker.io/library/swift:6.3-bookworm}
     local shared=(--volume "$root:$root" --workdir "$root" --env MARTLET_IN_KIT_CONTAINER=1) words=()
     find_engine
-    for name in MARTLET_{STATE,CACHE,BINARIES,RELEASE_KEY}; do
+    for name in MARTLET_{STATE,CACHE,BINARIES,RELEASE_KEY,ARCHIVE_KEY}; do
         [[ -n ${!name:-} ]] || continue
         argument=$(realpath -m "${!name}")
         shared+=(--env "$name=$argument" --volume "$argument:$argument")
     done
-    for name in {http,https,no}_proxy SOURCE_DATE_EPOCH; do
+    for name in {http,https,no}_proxy MARTLET_{,SECURITY_}MIRROR SOURCE_DATE_EPOCH; do
         [[ -z ${!name:-} ]] || shared+=(--env "$name=${!name}")
     done
     for argument in "$@"; do

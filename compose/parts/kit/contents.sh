@@ -37,7 +37,7 @@ add_programs() {
 
 # add_release KIT IMAGE
 add_release() {
-    install -D -m 644 -t "$1/release" "$2.update"
+    install -D -m 644 -t "$1/release" "$2.update" "$2.builder.tar"
     openssl pkey -in "${MARTLET_RELEASE_KEY:-$state/keys/release.pem}" -pubout -out "$1/release/release.pub"
 }
 
@@ -60,6 +60,6 @@ add_takeover() {
         # The kernel unpacks the initrd into a file system that may fill half of the memory.
         echo "@memory $((size + unpacked + (unpacked > working_memory ? unpacked : working_memory)))"
         echo "@arguments $(tr -d '\0' <"$2.arguments")"
-        sed 's/^/@driver /' "$(base_system "$3")/drivers"
+        sed 's/^/@driver /' "${2%/*}/.${2##*/}.inputs/base/drivers"
     } >"$1/facts"
 }

@@ -3,15 +3,31 @@
 # MARTLET_CACHE to the same directory share them.
 
 cache=$(realpath -m "${MARTLET_CACHE:-$state/cache}")
+# shellcheck source-path=SCRIPTDIR source=debian.sh
+source "$root/compose/parts/shell/debian.sh"
 
 # The hash of the names and contents of these files and folders, relative to the repository.
 hash_files() {
     (cd "$root" && find "$@" -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum) | sha256sum | cut -c 1-16
 }
 
-# cached NAME COMMAND...: prints the path of the entry NAME. If it is missing, runs COMMAND as root
-# with the folder to fill as its last argument, and shows how far it has come.
-cached() (
+hash_text() { printf '%s\n' "$@" | sha256sum | cut -c 1-16; }
+
+# prune ENTRY: of the entries that differ from it only in the hash, keeps the three that were used last, and those
+# that a build may still be reading. Each use of an entry sets the time of its lock.
+prune() {
+    local lock
+    [[ $1 =~ -[0-9a-f]{16}$ ]] || return 0
+    find "$cache" -maxdepth 1 -name "$(basename "${1%-*}")-????????????????.lock" -printf '%T@ %p\n' | sort -rn |
+        tail -n +4 | while read -r _ lock; do
+        [[ -z $(find "$lock" -mmin +360) ]] ||
+            as_root flock --nonblock "$lock" rm -rf --one-file-system "${lock%.lock}"{,.new,.log,.lock} || true
+    done
+}
+
+# filled NAME COMMAND...: prints the path of the entry NAME. If it is missing, runs COMMAND with the folder
+# to fill as its last argument, and shows how far it has come.
+filled() (
     local name=$1 entry=$cache/$1
     shift
     mkdir -p "$cache"
@@ -19,36 +35,21 @@ cached() (
     flock 9
     if [[ ! -d $entry ]]; then
         say "building '$entry' (once)"
-        require_package_lists
         as_root rm -rf --one-file-system "$entry.new"
         mkdir "$entry.new"
-        as_root "$@" "$entry.new" 2>&1 9>&- | tee "$entry.log" | show_progress "${name%%-*}" >&2 ||
-            fail "cannot build '$name': $(tail -n 1 "$entry.log"). See '$entry.log'."
+        set -o pipefail
+        "$@" "$entry.new" 2>&1 9>&- | tee "$entry.log" | show_progress "${name%%-*}" >&2 ||
+            fail "cannot build '$name': $(tail -n 1 "$entry.log" | sed 's/^error: //'). See '$entry.log'."
         mv "$entry.new" "$entry"
+        prune "$entry"
     fi
     echo "$entry"
 )
 
-# Prints the folder that compose/os/bootstrap fills.
-debian_packages() {
-    cached "debian-$(hash_files compose/os/{bootstrap,sources.sh,packages,programs})" "$root/compose/os/bootstrap"
-}
+as_root_with_lists() { require_package_lists && as_root "$@"; }
 
-# base_system [cloud|generic]: prints the folder that compose/os/make-base fills.
-base_system() {
-    local flavor=${1:-cloud} debian kernel
-    debian=$(debian_packages) || exit
-    kernel=$debian/boot
-    if [[ $flavor == generic ]]; then
-        kernel=$(cached "kernel-${debian##*-}" "$root/compose/os/download-kernel" linux-image-amd64) || exit
-    fi
-    local inputs=(compose/os/{bootstrap,sources.sh,packages,programs,make-base,clear-unwind-tables,removed,modules{,-generic},initrd})
-    cached "base-$flavor-$(hash_files "${inputs[@]}")" \
-        "$root/compose/os/make-base" "$debian" "$kernel" "$flavor"
-}
-
-# Prints the folder that compose/os/bios/make-grub fills.
-bios_loader() { cached "grub-$(hash_files compose/os/{bios/make-grub,sources.sh})" "$root/compose/os/bios/make-grub"; }
+# cached NAME COMMAND...: the same for a command that runs as root, and may use this machine's package lists.
+cached() { filled "$1" as_root_with_lists "${@:2}"; }
 
 # Prints the folder that Tests/Image/debian-12 fills.
 debian_12() { cached "debian12-$(hash_files Tests/Image/debian-12)" "$root/Tests/Image/debian-12"; }
