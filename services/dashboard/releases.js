@@ -33,10 +33,10 @@ function rolloutCard(rollout) {
 function patchesCard(patches) {
   return patches.rows.length > 0 && card("Patches",
     list(patches.rows.map((row) => [muted(`${row.label}: `), row.text])),
-    patches.changes.length > 0 && table({
+    patches.status.changes.length > 0 && table({
       Package: (row) => row.name, From: (row) => row.from || "–", To: (row) => row.to || "–",
       Archive: (row) => (row.security ? badge("security", "warning") : "main"),
-    }, patches.changes));
+    }, patches.status.changes));
 }
 
 async function showPlan(file, options = {}) {

@@ -47,7 +47,7 @@ extension DashboardView {
     package var patches: JSON {
         let status = PatchStatus(cluster, at: now.nanoseconds / 1_000_000_000)
         let rows = status.rows.map { JSON(["label": .string($0), "text": .string($1)]) }
-        return status.json.adding([.init("rows", .array(rows))])
+        return JSON(["status": status.json, "rows": .array(rows)])
     }
 
     /// For the machines that have a delta of this version, and not its full bundle.
