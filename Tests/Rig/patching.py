@@ -5,6 +5,7 @@ After `turn_on`, these steps only change the archive and ask questions.
 
 import functools
 import pathlib
+import time
 
 import health_watch
 from debian_archive import Archive
@@ -21,6 +22,10 @@ SETTINGS = ["update: {check-interval: 20s}"]
 @functools.cache
 def archive():
     return Archive(FOLDER / "archive", image())
+
+
+def closed_window():
+    return time.strftime("%a 00:00 1h", time.gmtime(time.time() + 3 * 86400))
 
 
 def builder(version="1"):

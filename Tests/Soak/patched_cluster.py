@@ -58,7 +58,7 @@ def test_the_next_good_package_goes_through():
 
 def test_after_a_rotation_of_the_ca_a_machine_that_joins_catches_up_outside_the_window():
     """No cache has a bundle that it could trust, so the job packs the running release for it."""
-    martlet("update", "patches", "on", "--window", "Mon 00:00 1m")
+    martlet("update", "patches", "on", "--window", patching.closed_window())
     martlet("cluster", "rotate-ca", FOLDER / "cluster", "--yes")
     add("n5", (FOLDER / "cluster" / "worker.yaml").read_text())
     until("it has the cluster's version", lambda: versions().get("n5") == "1-0.3", PATIENCE, pause=3)

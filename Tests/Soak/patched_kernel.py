@@ -15,13 +15,12 @@ from application import SOURCE, Ledger
 from compose_site import FILE, SHOP
 from debian_archive import BRIDGE, Archive
 from image_nodes import image, until
-from patching import ALWAYS, builder
+from patching import ALWAYS, builder, closed_window
 from qemu_power_cuts import VM, settled, sh, vm
 from releases import FOLDER, MARTLET
 
 CLUSTER = FOLDER / "cluster"
 LEDGER = Ledger(FOLDER / "ledger.jsonl")
-NEVER = "Mon 00:00 1m"
 # Seconds. An emulated CPU builds about 15 times more slowly.
 PATIENCE = 7200
 IDLE = 120
@@ -60,7 +59,7 @@ def deploy():
 
 def build(archive):
     mirror = ["--mirror", f"http://{BRIDGE}:8070/debian", "--archive-key", archive.key]
-    vm(*CLI, "update", "patches", "on", "--builder", builder(), "--window", NEVER, *mirror)
+    vm(*CLI, "update", "patches", "on", "--builder", builder(), "--window", closed_window(), *mirror)
     until("it builds", lambda: sh("journalctl -qu martlet-patch -g building", check=False), PATIENCE, pause=20)
     began = time.monotonic()
     sh("while systemctl --quiet is-active martlet-patch; do sleep 20; done")

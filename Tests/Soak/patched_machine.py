@@ -4,14 +4,21 @@ import os
 
 import health_watch
 import patching
+import terminal
 from application import surviving
-from compose_site import DEPLOYED, SHOP
+from compose_site import DEPLOYED, PROJECT, SHOP
 from image_nodes import main, rig, until
+from manual_pages import Pending
 from patching import archive, await_run, await_warning
-from releases import bundle, martlet, problem_kinds, sh
+from releases import FOLDER, bundle, martlet, problem_kinds, sh
 from unattended import PATIENCE, await_rollout, versions
 
 WORK = "/var/lib/martlet/patch"
+pending = Pending("patched")
+
+
+def step(name):
+    terminal.run_block(pending.take("patches", name), FOLDER, PROJECT, {})
 
 
 def setup():
@@ -59,13 +66,19 @@ def test_a_full_disk_and_a_package_that_is_too_large_are_reported():
 
 def test_a_crash_during_the_build_is_reported_and_the_next_run_goes_through():
     known = len(health_watch.notices())
+    step("window")
+    martlet("update", "patches", "on", "--window", patching.closed_window())
     with surviving("a crash during the build, and a new library", DEPLOYED):
         new = archive().update(patching.LIBRARY)
         until("it builds", lambda: "building" in str(patching.status()["last_run"]["activity"]), PATIENCE)
         rig("crash", "n1")
         rig("start", "n1")
         await_warning("patch-failed", "", known)
-        assert not await_rollout("1-0.1")["rolling_back"]
+        until("the release is built", lambda: patching.status()["next_version"], PATIENCE, pause=2)
+        until("it waits", lambda: "maintenance window" in martlet("update", "status", "--all").stdout)
+        step("status")
+        martlet("update", "patches", "on", "--window", patching.ALWAYS)
+        assert not await_rollout("1-0.1")["rolling_back"] and pending.names() == []
     assert patching.installed("n1", patching.LIBRARY) == new
 
 
