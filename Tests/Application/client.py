@@ -1,9 +1,9 @@
 """The sample application's client. It adds rows until SIGTERM, and writes each outcome to a ledger.
 
-usage: client.py [--domain NAME --ca FILE] [--front-page] LEDGER ADDRESS …
+usage: client.py [--domain NAME [--ca FILE]] [--front-page] LEDGER ADDRESS …
 
-With --domain it speaks HTTPS, and requires a certificate for that name from this CA. With --front-page it only asks
-for that page, which needs no database.
+With --domain it speaks HTTPS, and with --ca it requires a certificate for that name from this CA. With --front-page
+it only asks for that page, which needs no database.
 
 The requests go to the addresses in turn. As a browser does with a name that has several addresses, the client tries
 the next if it cannot connect. A request that has been sent is never repeated.
@@ -76,7 +76,10 @@ def main():
     parser.add_argument("ledger", type=Ledger)
     parser.add_argument("addresses", nargs="+")
     options = parser.parse_args()
-    site = options.domain, options.domain and ssl.create_default_context(cafile=options.ca), options.front_page
+    tls = options.domain and ssl.create_default_context(cafile=options.ca)
+    if tls and not options.ca:
+        tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+    site = options.domain, tls, options.front_page
     ended = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: ended.set())
     for thread in range(THREADS):

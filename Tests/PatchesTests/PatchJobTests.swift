@@ -81,6 +81,10 @@ import Wire
         cluster.rollOut("1-0.1", phase: .running)
         #expect(cluster.run(later) == "the next build waits for the rollout of version 1-0.1")
         #expect(cluster.plan.offers(isNew: true).first?.version == "1-0.1")
+        cluster.time += day
+        #expect(cluster.isDue)
+        cluster.view.releaseRollout?.machines[0].stage = .verifying
+        #expect(!cluster.isDue)
     }
 
     @Test func anArchiveThatGoesBackIsRefusedAndRetriedWithGrowingPauses() {
@@ -151,6 +155,7 @@ import Wire
         #expect(!cluster.isDue)
         cluster.add("w2", version: "1")
         #expect(cluster.plan.needsBundle && cluster.isDue)
+        #expect(["w1", "w2"].map(cluster.plan.catchUp) == [nil, "it runs version 1"])
         cluster.view.updateRecords["m1"]?.bundles = [
             CachedBundle(version: "1-0.1", signers: ["old"])
         ]

@@ -138,6 +138,7 @@ def test_a_read_only_user_sees_no_buttons_and_hostile_names_stay_text():
     until("the slots are shown", lambda: "running, next" in machine_page())
     page.click("Releases", "nav")
     page.sees("stable → 2")
+    page.sees("packages: the newest in version")
     assert page.run("return document.querySelectorAll('button, input, main img').length") == 0
     assert 429 in [curl(f"{SECURE_URL}api/session", "-k", "--json", '{"ticket": "0"}')[0] for _ in range(11)]
     node("n1", "systemctl", "stop", "martlet-update-server")

@@ -23,6 +23,7 @@ package final class MachineCollector {
         ("martlet-update", "martlet-update*.service"),
         ("martlet-provision", "martlet-provision*.service"),
         ("martlet-backup", "martlet-backup.service"),
+        ("martlet-patch", "martlet-patch.service"),
     ]
     private static let unitProperties =
         "Id,ActiveState,SubState,Result,StatusText,NRestarts,ExecMainStatus,StateChangeTimestamp"

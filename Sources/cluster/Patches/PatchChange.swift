@@ -1,5 +1,6 @@
 internal import Base
 package import ClusterModel
+internal import ImageCatalog
 internal import ReleaseBundle
 package import Wire
 
@@ -76,11 +77,16 @@ package struct PatchChange: Sendable {
         return next
     }
 
-    /// Whether a member runs this builder's release, and the cluster lacks a builder for that.
+    /// Whether a member runs this builder's release, and the cluster lacks a builder for that or has
+    /// lost its image. The view also needs `RecordKind.pushedImages`.
     package static func needs(_ builder: ReleaseBuilder, in view: ClusterView) -> Bool {
-        view.updateRecords.values.contains { member in
+        let images = view.pushedImages
+        let present = view.patches.settings.builders.filter {
+            images.find(ImageName($0.image), in: "").map { images.hasCopy(of: $0.content) } == true
+        }
+        return view.updateRecords.values.contains { member in
             member.buildsPatches && builder.isFor(member)
-                && !view.patches.settings.builders.contains { $0.isFor(member) }
+                && !present.contains { $0.isFor(member) }
         }
     }
 

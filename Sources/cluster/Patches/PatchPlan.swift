@@ -60,6 +60,20 @@ package struct PatchPlan {
         return [rollout.offer] + usual
     }
 
+    /// What a machine is doing to reach the cluster's release. Nil if it has that, or if waiting for
+    /// some minutes would not get it there.
+    package func catchUp(of name: String) -> String? {
+        guard let current, let machine = view.updateRecords[name], serves(machine),
+            machine.hold.isEmpty, !machine.outsideWindow, machine.failure?.booted != true
+        else { return nil }
+        if let rollout = view.activeRollout {
+            let isMoving = rollout.phase == .running && rollout.automatic?.blockedSince == 0
+            return isMoving && rollout.includes(name) ? rollout.summary(in: view) : nil
+        }
+        guard ReleaseVersion(machine.floor) < ReleaseVersion(current) else { return nil }
+        return machine.progress.isEmpty ? "it runs version \(machine.version)" : machine.progress
+    }
+
     /// Whether an online machine has the full bundle, with a signature of one of these keys.
     func hasBundle(of version: String, signedBy keys: [String]) -> Bool {
         view.updateRecords.contains { name, machine in
@@ -120,6 +134,10 @@ package struct PatchPlan {
             return needsBundle
                 || hasPassed(min(PatchLimits.firstCheck, interval), since: settings.since, at: time)
         }
+        // The member may be about to reboot, or run a release that is still being judged.
+        if let rollout = busyRollout, rollout.phase == .running, !rollout.waveMachines.isEmpty {
+            return false
+        }
         let end = max(run.started, run.ended)
         guard run.failures == 0 else {
             let doublings = needsBundle ? 0 : min(run.failures - 1, 16)
@@ -141,6 +159,9 @@ package struct PatchPlan {
 }
 
 extension ReleaseBuilder {
+    /// Of the pushed images.
+    package static let repository = "martlet-builder"
+
     func isFor(_ machine: UpdateRecord) -> Bool {
         PatchVersion(machine.version).base == version && machine.genericKernel == genericKernel
     }

@@ -56,9 +56,9 @@ package struct PatchStatus {
     /// Such as "the newest in version 2 is of 2027-01-02, 3 days ago".
     package static func age(of machine: UpdateRecord, at time: UInt64) -> String? {
         guard machine.newestPackage != 0 else { return nil }
-        let days = (time - min(time, machine.newestPackage)) / PatchLimits.day
+        let days = Int((time - min(time, machine.newestPackage)) / PatchLimits.day)
         return "the newest in version \(machine.version) is of "
-            + "\(UTC.text(seconds: machine.newestPackage).prefix(10)), \(counted(Int(days), "day")) ago"
+            + "\(UTC.text(seconds: machine.newestPackage).prefix(10)), \(counted(days, "day")) ago"
     }
 
     private var state: String {

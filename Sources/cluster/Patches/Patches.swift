@@ -14,5 +14,5 @@
 /// - The packages of a release that was given up are not built again.
 /// - A run counts as failed until it has recorded its success.
 ///
-/// Imports: `ClusterModel`, `ReleaseBundle`, `Wire`, `Base`. Never: the store, files, clocks.
+/// Imports: `ClusterModel`, `ImageCatalog`, `ReleaseBundle`, `Wire`, `Base`. Never: the store, files, clocks.
 enum Patches {}

@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import ImageCatalog
+internal import Patches
 internal import UnitFiles
 internal import Wire
 
@@ -22,13 +23,16 @@ extension ClusterView {
         let namespace = image.namespace.isEmpty ? "" : " --namespace \(image.namespace.shellWord)"
         // Units pull such an image from its registry meanwhile.
         let isPulled = image.tags.isEmpty && !image.origins.isEmpty
+        let push =
+            image.repository == ReleaseBuilder.repository
+            ? "martlet update patches on"
+            : "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
         return problem(
             of: image, .imageLost, image.units.isEmpty || isPulled ? .warning : .error,
             "has no complete copy on the machines that are online\(users)",
             run: isPulled || image.repository.hasPrefix(FileImage.repositoryPrefix)
                 ? "martlet compose up"
-                : "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
-        )
+                : push)
     }
 
     private func degraded(_ image: ImageSummary) -> Problem {

@@ -5,6 +5,7 @@ internal import CommandBase
 internal import EventLoop
 internal import Join
 internal import Membership
+internal import Patches
 internal import Problems
 internal import Takeover
 
@@ -67,6 +68,23 @@ struct ClusterWait {
             }
             loop.pause()
         }
+    }
+
+    /// New machines reboot into the cluster's release. They should have done so before they get data.
+    func awaitRelease(on machines: [PlannedMachine]) {
+        let deadline = loop.now + Limits.catchingUp
+        var shown: Set<String> = []
+        while loop.now < deadline, !loop.isStopping {
+            if let plan = (try? session.updateCluster()).map(PatchPlan.init) {
+                guard let (name, state) = machines.lazy.compactMap({ machine in
+                    plan.catchUp(of: machine.name).map { (machine.name, $0) }
+                }).first else { return }
+                let line = "waiting for '\(name)' to take version \(plan.current ?? ""): \(state)"
+                if shown.insert(line).inserted { session.note(line.printable) }
+            }
+            loop.pause()
+        }
+        session.note("warning: a new machine is still being updated. See 'martlet update status --all'")
     }
 
     /// Names the errors that a change has neither caused nor solved.

@@ -68,6 +68,7 @@ final class Growth {
         try ClusterWait(session).settle(
             machines, earlier: earlier, done: "all machines have joined")
         try MemberFollowing(session, folder).follow()
+        ClusterWait(session).awaitRelease(on: machines)
     }
 
     private func listedMembers() throws(CommandError) -> [ClusterMember] {

@@ -9,6 +9,8 @@ enum Limits {
     static let poll = Instant.Span.seconds(1)
     /// How long the cluster may take to become healthy after a change.
     static let settling = Instant.Span.seconds(300)
+    /// How long a command waits for new machines to take the cluster's release.
+    static let catchingUp = Instant.Span.seconds(900)
     /// Bytes of a program's output that are kept, and of the release that wait to be sent.
     static let output = 16 << 20
     static let upload = 1 << 20

@@ -7,6 +7,7 @@ internal import Daemon
 internal import EventLoop
 internal import Glibc
 internal import ImageCatalog
+internal import Patches
 internal import ReleaseBundle
 internal import Wire
 
@@ -19,7 +20,7 @@ struct BuilderContainer {
         case packing
     }
 
-    static let repository = "localhost/martlet-builder"
+    private static let repository = "localhost/\(ReleaseBuilder.repository)"
     static let folder = "/var/lib/martlet/patch"
     private static let name = "martlet-patch"
     private static let authorities = "/etc/ssl/certs/ca-certificates.crt"
@@ -134,10 +135,8 @@ struct BuilderContainer {
         guard let result, result.status != 0 else { return }
         let reason = String(decoding: read("error").prefix { $0 != 0x0A }, as: UTF8.self)
         guard reason.isEmpty else { throw .failed(reason) }
-        throw .failed(
-            result.hasTimedOut
-                ? "the builder has not finished in time"
-                : "the builder has ended with the code \(result.exitCode ?? -1). \(result.errors)")
+        guard !result.hasTimedOut else { throw .failed("the builder has not finished in time") }
+        throw .failed(result.exitCode.map { "the builder has ended with the code \($0)" } ?? result.errors)
     }
 
     private func podman(_ words: [String]) throws(CommandError) -> String {

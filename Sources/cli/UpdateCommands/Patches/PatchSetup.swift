@@ -1,5 +1,6 @@
 internal import Base
 package import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import Daemon
@@ -32,7 +33,8 @@ package struct PatchSetup {
     package func turnOn(_ change: PatchChange, builder path: String?) throws(CommandError)
         -> ClusterView
     {
-        let view = try session.updateCluster()
+        let reader = ClusterReader(RecordKind.updating + [.pushedImages])
+        let view = try session.read(reader, "read the state of updates").view
         let kit = try Self.kitBuilder.map(Self.describe).flatMap {
             PatchChange.needs($0, in: view) ? Self.kitBuilder : nil
         }
@@ -102,7 +104,7 @@ package struct PatchSetup {
     }
 
     private static func name(of builder: ReleaseBuilder) -> String {
-        "\(BuilderContainer.repository):\(String(builder.version.map { "~+".contains($0) ? "_" : $0 }))"
+        "localhost/\(ReleaseBuilder.repository):\(String(builder.version.map { "~+".contains($0) ? "_" : $0 }))"
     }
 
     private func push(_ path: String) throws(CommandError) -> ReleaseBuilder {
