@@ -6,15 +6,15 @@ import re
 import subprocess
 
 from debian_archive import Archive
-from image_nodes import image, main, node, rig, up, write
+from image_nodes import image, main, node, rig, until, up, write
 from nodes import ROOT, rig_command, rig_folder
 from releases import FOLDER, KEY, STATE
 
 LIBRARY = "libtalloc2"
 LIST = "usr/share/martlet/debian-packages"
 RUN = ["podman", "run", "--rm", "--cap-add=SYS_ADMIN", "--network=host", "--cgroups=disabled", "--pull=never"]
-RUN += ["--log-driver=none", "--read-only", "--read-only-tmpfs=false", "--volume", "/var/work:/work"]
-WORK = rig_folder() / "n1/state/work"
+RUN += ["--log-driver=none", "--read-only", "--read-only-tmpfs=false", "--volume", "/var/builder:/work"]
+WORK = rig_folder() / "n1/state/builder"
 archive = mirror = None
 
 
@@ -25,7 +25,7 @@ def setup():
     mirror = archive.serve()
     with pathlib.Path(image()).with_suffix(".builder.tar").open() as builder:
         subprocess.run(rig_command("exec", "n1", "podman", "load", "--quiet"), stdin=builder, check=True)
-    write("n1", "/var/work/archive-key", archive.key.read_text())
+    write("n1", "/var/builder/archive-key", archive.key.read_text())
 
 
 def run_builder(*words, check=True, **variables):
@@ -35,8 +35,8 @@ def run_builder(*words, check=True, **variables):
 
 def error_of(*words, **variables):
     assert run_builder(*words, check=False, **variables).returncode != 0
-    assert node("n1", "ls", "/var/work").stdout.split() == ["archive-key", "error"]
-    (line,) = node("n1", "cat", "/var/work/error").stdout.splitlines()
+    assert node("n1", "ls", "/var/builder").stdout.split() == ["archive-key", "error"]
+    (line,) = node("n1", "cat", "/var/builder/error").stdout.splitlines()
     print(line)
     return line
 
@@ -101,6 +101,26 @@ def test_check_finds_a_new_kernel():
     archive.withdraw(archive.metapackage)
 
 
+def test_it_uses_the_proxy():
+    """The archive's server answers as a proxy, because it takes the whole URL for a path."""
+    (archive.folder / "http:").mkdir()
+    (archive.folder / "http:/debian.invalid").symlink_to(archive.folder)
+    run_builder("check", MARTLET_MIRROR="http://debian.invalid/debian", http_proxy=mirror.removesuffix("/debian"))
+
+
+def test_it_takes_a_binary_key_and_the_cas_of_an_https_mirror():
+    key, ca, url = FOLDER / "server.key", FOLDER / "ca.pem", "https://10.99.0.254:8071/debian"
+    request = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=archive", "-keyout", key]
+    subprocess.run([*request, "-addext", "subjectAltName=IP:10.99.0.254", "-out", ca], check=True, capture_output=True)
+    listen = f"OPENSSL-LISTEN:8071,bind=10.99.0.254,fork,verify=0,key={key},cert={ca}"
+    rig("spawn", "socat", listen, "TCP:10.99.0.254:8070")
+    until("the server's certificate is refused", lambda: "certificate" in error_of("check", MARTLET_MIRROR=url))
+    (WORK / "ca-certificates.crt").write_text(ca.read_text())
+    archive.gpg("--yes", "--output", WORK / "archive-key", "--export", "archive")
+    run_builder("check", MARTLET_MIRROR=url)
+    (WORK / "ca-certificates.crt").unlink()
+
+
 def test_an_unreachable_archive_is_named_without_its_password():
     line = error_of("check", MARTLET_MIRROR="http://user:secret@10.99.0.254:9/debian")
     assert line.startswith("cannot reach the archive 'http://10.99.0.254:9/debian") and "secret" not in line
@@ -158,10 +178,10 @@ def test_a_root_that_is_too_large_names_the_largest_package():
 
 def test_a_full_disk_is_named():
     for size in ("20m", "170m"):
-        node("n1", "mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", "/var/work")
-        write("n1", "/var/work/archive-key", archive.key.read_text())
+        node("n1", "mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", "/var/builder")
+        write("n1", "/var/builder/archive-key", archive.key.read_text())
         assert error_of("build", "2").startswith("the disk is full")
-        node("n1", "umount", "/var/work")
+        node("n1", "umount", "/var/builder")
 
 
 def test_bad_arguments_are_refused():

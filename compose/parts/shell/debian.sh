@@ -38,9 +38,10 @@ update_lists() {
     fi
 }
 
-# in_tools TOOLS WORK COMMAND…: in COMMAND's words, paths of the cache and of compose/os become those in the tools.
+# in_tools TOOLS WORK COMMAND…: in COMMAND's words, paths in WORK, the cache and compose/os become those in the tools.
 in_tools() {
     local words=("${@:3}")
+    words=("${words[@]/#"$2"//work}")
     words=("${words[@]/#"$cache"//cache}")
     as_root "$root/compose/os/builder/enter" "$1" "$cache" "$2" "${words[@]/#"$root/compose/os"//martlet/os}"
 }
@@ -89,8 +90,8 @@ find_tools() {
 
 # The devices are for tests that chroot into it.
 fill_debian() {
-    in_tools "$tools" "$1" "$root/compose/os/bootstrap" "$debs" /work/root &&
-        as_root cp -a /dev/{null,zero,random,urandom} "$1/root/dev/"
+    in_tools "$tools" "$1" "$root/compose/os/bootstrap" "$debs" "$1/root" &&
+        as_root cp -a /dev/{null,zero,random,urandom} "$1/root"/dev/
 }
 
 # find_debian FLAVOR: also sets $debs, and $debian to a folder whose 'root' compose/os/bootstrap has installed.
@@ -110,7 +111,7 @@ fill_init() {
 # fill_base FLAVOR FOLDER
 fill_base() {
     as_root cp -a "$debian/root" "$init" "$2/" &&
-        in_tools "$tools" "$2" "$root/compose/os/make-base" "$debs" "$1" /work/init /work
+        in_tools "$tools" "$2" "$root/compose/os/make-base" "$debs" "$1" "$2/init" "$2"
 }
 
 # find_base FLAVOR: also sets $base to the folder that compose/os/make-base fills.
