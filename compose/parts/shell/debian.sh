@@ -133,13 +133,14 @@ base_system() (find_base "${1:-cloud}" && echo "$base")
 fill_other_kernel() {
     local list=("$lists"/apt/*_trixie_main_*_Packages)
     awk -v name="$1" '/^Package: / { package = $2 } /^Version: / && package != name &&
-        package ~ /^linux-image-[0-9].*-cloud-amd64$/ { print package, $2, "kernel"; exit }' "${list[@]}" >"$2/versions"
+        package ~ /^linux-image-[0-9].*-cloud-amd64$/ { print package, $2, "kernel" }' "${list[@]}" |
+        sort -V | tail -n 1 >"$2/versions"
     awk -v versions="$2/versions" -f "$root/compose/os/archive/records.awk" "${list[@]}" | cut -f 1-9 | grep . >"$2/table" &&
         as_root env "${archive[@]}" "$root/compose/os/archive/download" "$2"
 }
 
-# other_kernel NAME: prints a folder with the package of another cloud kernel than NAME, for tests.
-other_kernel() (find_archive && filled "other-kernel-$(hash_text "$1")" fill_other_kernel "$1")
+# other_kernel NAME: prints a folder with the newest cloud kernel of trixie other than NAME, for tests.
+other_kernel() (find_archive && filled "other-kernel-$(hash_text newest "$1")" fill_other_kernel "$1")
 
 # say_changes OLD NEW: compares two files in the format of /usr/share/martlet/debian-packages.
 say_changes() {
