@@ -8,9 +8,10 @@ import sys
 import tarfile
 
 import bucket
-from image_nodes import main, rig, until
+import ssh_hosts
+from image_nodes import config_option, main, rig, until
 from nodes import ROOT, rig_command
-from releases import FOLDER, cluster, martlet
+from releases import FOLDER, STATE, cluster, martlet
 
 # nodes.py has put its folder on the path.
 import conda_forge  # isort: skip
@@ -57,6 +58,21 @@ def test_it_serves_the_dashboard():
                 until(f"it has {name}", lambda name=name: rig("outside", "curl", "-fs", url + name, check=False).stdout)
         finally:
             os.killpg(server.pid, 15)
+
+
+def test_a_cluster_that_it_creates_has_patches_on():
+    kit = EMPTY / ARCHIVE.name.removesuffix(".tar.gz")
+    raw = STATE / "image" / f"{kit.name.replace('-kit', '')}.raw"
+    ssh_hosts.prepare_ssh()
+    del os.environ["MARTLET_CONFIG"]
+    rig("down")
+    with config_option(ssh_hosts.own_config()) as option:
+        rig("up", "1", "--image", raw, *option)
+    cli = ["outside", "env", f"HOME={FOLDER}", str(kit / "martlet")]
+    create = [*cli, "cluster", "create", "core@10.99.0.1", "--yes"]
+    assert "are not installed until" in rig(*create, "--no-patches").stdout
+    assert "by itself, in the window Sun 02:00 4h UTC" in rig(*create).stdout
+    assert "patches: on, in the window" in rig(*cli, "update", "status").stdout
 
 
 def test_another_system_builds_it_in_a_container():

@@ -24,6 +24,7 @@ LEDGER = Ledger(FOLDER / "ledger.jsonl")
 # Seconds. An emulated CPU builds about 15 times more slowly.
 PATIENCE = 7200
 IDLE = 120
+TIMINGS = ["--store-option=election-ms=2000", "--store-option=heartbeat-ms=200"]
 CLI = ["outside", "env", f"MARTLET_CONFIG={CLUSTER}/config", MARTLET]
 background = []
 
@@ -49,7 +50,7 @@ def deploy():
     SHOP.prepare()
     (FILE.parent / ".env").unlink()
     FILE.write_text(FILE.read_text().replace("replicas: 3", "replicas: 1").replace("interval: 5s", "interval: 60s"))
-    subprocess.check_output([MARTLET, "cluster", "init", CLUSTER, "--member=n1=10.99.0.1", "--no-install"])
+    subprocess.check_output([MARTLET, "cluster", "init", CLUSTER, "--member=n1=10.99.0.1", "--no-install", *TIMINGS])
     vm("up", "1", "--image", image(), "--config", CLUSTER / "member.yaml", "--memory", "2048")
     settled()
     vm(*CLI, "compose", "-f", FILE, "up", "web", "--timeout", "30m")
