@@ -198,7 +198,8 @@ let package = Package(
             ["ClusterModel", "NetworkModel", "ServiceRegistration", "UnitFiles", "Wire", "Base"]),
         library("cluster/IngressKeys", ["ServiceRegistration", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
-        library("cluster/Patches", ["ClusterModel", "ImageCatalog", "ReleaseBundle", "Wire", "Base"]),
+        library(
+            "cluster/Patches", ["ClusterModel", "ImageCatalog", "ReleaseBundle", "Wire", "Base"]),
         library("cluster/PatchKey", ["ReleaseBundle", "TLS", "Wire"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
         library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),

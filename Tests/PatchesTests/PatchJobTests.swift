@@ -64,6 +64,24 @@ import Wire
         #expect(cluster.plan.waiting?.version == "1-0.1")
     }
 
+    @Test func aReleaseStillGoesOutIfTheBuildOfItsSuccessorFails() throws {
+        var cluster = Cluster()
+        cluster.run(fixed)
+        var job = try #require(PatchJob(on: "m2", cluster.view, at: cluster.time))
+        let step = job.compare(first, with: later, signer: "key", cluster.view, at: cluster.time)
+        job.end(failure: "the root is too large", at: cluster.time)
+        cluster.view.patches.record = job.record
+        #expect(step == .build(version: "1-0.2") && cluster.plan.waiting?.version == "1-0.1")
+    }
+
+    @Test func patchesGoOnAfterTheClustersReleaseHasFailedOnANewMachine() {
+        var cluster = Cluster()
+        cluster.run(fixed)
+        cluster.rollOut("1-0.1")
+        cluster.rollOut("1-0.1", back: true)
+        #expect(cluster.run(later, on: fixed) == "built version 1-0.2")
+    }
+
     @Test func aBuildThatIsLostOrHasAnOldSignatureIsRepeatedUnderANewVersion() {
         var cluster = Cluster()
         cluster.run(fixed)
@@ -184,6 +202,8 @@ import Wire
         cluster.time += 60 * day
         cluster.run(first)
         #expect(cluster.problems.isEmpty)
+        cluster.view.updateRecords["w1"]?.version = "2"
+        #expect(cluster.problems.map(\.kind) == [.releaseOld])
         cluster.view.patches.settings.on = false
         cluster.view.updateRecords["m1"]?.hasSource = true
         #expect(cluster.problems.map(\.kind) == [.releaseOld])

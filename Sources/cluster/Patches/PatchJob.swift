@@ -43,7 +43,7 @@ package struct PatchJob {
         if let objection = Self.objection(to: archive, after: running) { return .fail(objection) }
         note(Self.changes(from: running, to: archive), at: time)
         let isBuilt = wasBuilt(archive)
-        record.withdrawn = !isBuilt
+        record.withdrawn = !isBuilt && isTakenBack(from: archive)
         guard !record.changes.isEmpty else { return .finish(result: "no package has changed") }
         let plan = PatchPlan(view)
         if let last = record.release?.version, isBuilt {
@@ -55,8 +55,6 @@ package struct PatchJob {
             }
         }
         guard let rollout = plan.busyRollout else { return .build(version: nextVersion(view)) }
-        // Newer packages are no reason to stop a rollout.
-        record.withdrawn = record.withdrawn && rollout.version != record.release?.version
         return .finish(result: "the next build waits for the rollout of version \(rollout.version)")
     }
 
@@ -100,6 +98,14 @@ package struct PatchJob {
         guard let last = record.release, last.packages == archive.digest else { return false }
         return PatchVersion(last.version).base == builder.version
             && ReleaseVersion(last.version) >= ReleaseVersion(version)
+    }
+
+    /// Newer packages do not withdraw the last release, because their build may fail.
+    private func isTakenBack(from archive: PackageList) -> Bool {
+        (record.release?.changes ?? []).contains { change in
+            let now = archive.package(like: change.name)?.version ?? ""
+            return DebianVersion(now) < DebianVersion(change.newVersion)
+        }
     }
 
     private mutating func note(_ changes: [PackageChange], at time: UInt64) {

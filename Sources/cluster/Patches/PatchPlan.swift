@@ -5,8 +5,9 @@ package import Wire
 /// What follows from the cluster's records for patches. The view needs `RecordKind.updating`.
 package struct PatchPlan {
     let view: ClusterView
-    /// The highest version that a member has confirmed, of those that have a builder and were not
-    /// given up. Nil while patches are off.
+    /// The highest version that a member has confirmed, of those that have a builder. One that a
+    /// rollout has given up counts only if no member has another: that rollout may have been for one
+    /// new machine. Nil while patches are off.
     package private(set) var current: String?
     package private(set) var builder: ReleaseBuilder?
 
@@ -14,10 +15,12 @@ package struct PatchPlan {
         self.view = view
         guard view.patches.settings.on else { return }
         let rejected = view.rejectedVersions
-        for member in view.updateRecords.values
-        where member.buildsPatches && member.confirmed && !rejected.contains(member.version) {
+        let rank = { (version: String) in
+            (rejected.contains(version) ? 0 : 1, ReleaseVersion(version))
+        }
+        for member in view.updateRecords.values where member.buildsPatches && member.confirmed {
             guard let own = settings.builders.first(where: { $0.isFor(member) }),
-                current.map({ ReleaseVersion($0) < ReleaseVersion(member.version) }) ?? true
+                current.map({ rank($0) < rank(member.version) }) ?? true
             else { continue }
             (current, builder) = (member.version, own)
         }
@@ -44,6 +47,13 @@ package struct PatchPlan {
     /// Whether the cluster's releases are for this machine.
     package func serves(_ machine: UpdateRecord) -> Bool {
         machine.takesPatches && machine.genericKernel == builder?.genericKernel
+    }
+
+    /// Whether they also reach it. None follows a release that is newer than the cluster's base.
+    package func reaches(_ machine: UpdateRecord) -> Bool {
+        serves(machine)
+            && ReleaseVersion(PatchVersion(machine.version).base)
+                <= ReleaseVersion(builder?.version ?? "")
     }
 
     /// The releases that a machine may take, the best first. A new one catches up before it waits for

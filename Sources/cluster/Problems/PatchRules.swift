@@ -63,7 +63,7 @@ struct PatchRules {
 
     private var oldReleases: Finding? {
         let names = view.machines {
-            !$0.hasSource && !plan.serves($0) && $0.built != 0
+            !$0.hasSource && !plan.reaches($0) && $0.built != 0
                 && time > $0.built &+ Limits.releaseDays * PatchLimits.day
         }
         guard !names.isEmpty else { return nil }

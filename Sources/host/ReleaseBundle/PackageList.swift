@@ -11,7 +11,10 @@ package struct PackageList: Equatable, Sendable {
         /// The version is in the security archive. Only a builder's list says so.
         package var isSecurity = false
 
-        fileprivate var isKernel: Bool { name.hasPrefix("linux-image-") }
+        /// Each kernel has a name of its own.
+        fileprivate static func family(of name: String) -> String {
+            name.hasPrefix("linux-image-") ? "linux-image-" : name
+        }
     }
 
     package static let path = "/usr/share/martlet/debian-packages"
@@ -39,13 +42,18 @@ package struct PackageList: Equatable, Sendable {
         SHA256.of(Array(packages.map { "\($0.name) \($0.version)\n" }.sorted().joined().utf8))
     }
 
-    package var kernel: Package? { packages.first(where: \.isKernel) }
+    package var kernel: Package? { package(like: "linux-image-") }
     package var hasGenericKernel: Bool { kernel.map { !$0.name.contains("-cloud-") } ?? false }
 
-    /// The packages that differ in a later list, sorted by name. Each kernel has a name of its own.
+    /// The package of this name, or the kernel for that of another kernel.
+    package func package(like name: String) -> Package? {
+        packages.first { Package.family(of: $0.name) == Package.family(of: name) }
+    }
+
+    /// The packages that differ in a later list, sorted by name.
     package func changes(to later: PackageList) -> [(old: Package?, new: Package?)] {
         let index = { (list: PackageList) in
-            Dictionary(list.packages.map { ($0.isKernel ? "linux-image" : $0.name, $0) }) { $1 }
+            Dictionary(list.packages.map { (Package.family(of: $0.name), $0) }) { $1 }
         }
         let (old, new) = (index(self), index(later))
         return Set(old.keys).union(new.keys).sorted().map { (old[$0], new[$0]) }.filter {

@@ -76,15 +76,18 @@ struct ClusterWait {
         var shown: Set<String> = []
         while loop.now < deadline, !loop.isStopping {
             if let plan = (try? session.updateCluster()).map(PatchPlan.init) {
-                guard let (name, state) = machines.lazy.compactMap({ machine in
-                    plan.catchUp(of: machine.name).map { (machine.name, $0) }
-                }).first else { return }
+                guard
+                    let (name, state) = machines.lazy.compactMap({ machine in
+                        plan.catchUp(of: machine.name).map { (machine.name, $0) }
+                    }).first
+                else { return }
                 let line = "waiting for '\(name)' to take version \(plan.current ?? ""): \(state)"
                 if shown.insert(line).inserted { session.note(line.printable) }
             }
             loop.pause()
         }
-        session.note("warning: a new machine is still being updated. See 'martlet update status --all'")
+        session.note(
+            "warning: a new machine is still being updated. See 'martlet update status --all'")
     }
 
     /// Names the errors that a change has neither caused nor solved.

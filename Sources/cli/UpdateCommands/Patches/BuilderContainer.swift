@@ -136,7 +136,8 @@ struct BuilderContainer {
         let reason = String(decoding: read("error").prefix { $0 != 0x0A }, as: UTF8.self)
         guard reason.isEmpty else { throw .failed(reason) }
         guard !result.hasTimedOut else { throw .failed("the builder has not finished in time") }
-        throw .failed(result.exitCode.map { "the builder has ended with the code \($0)" } ?? result.errors)
+        throw .failed(
+            result.exitCode.map { "the builder has ended with the code \($0)" } ?? result.errors)
     }
 
     private func podman(_ words: [String]) throws(CommandError) -> String {

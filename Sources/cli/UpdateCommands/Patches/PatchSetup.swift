@@ -45,7 +45,7 @@ package struct PatchSetup {
                 "cannot turn patches on: \(obstacle.printable). "
                     + (view.machines(where: \.buildsPatches).isEmpty
                         ? "See 'martlet update status --all'"
-                        : "Run this with the CLI of that release's kit, or name its martlet-VERSION\(Self.suffix) with --builder")
+                        : "Run 'martlet update patches on' with the CLI of that release's kit, or name its martlet-VERSION\(Self.suffix) with --builder")
             )
         }
         var change = change
