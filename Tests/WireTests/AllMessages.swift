@@ -175,6 +175,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     ServiceDependency.self,
     ProjectService.self,
     ProjectRecord.self,
+    FollowedTag.self,
     ProjectDomain.self,
     ProjectUnitState.self,
     ProjectUnit.self,

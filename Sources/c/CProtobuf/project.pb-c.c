@@ -142,6 +142,51 @@ void   martlet__project__project_record__free_unpacked
   assert(message->base.descriptor == &martlet__project__project_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__project__followed_tag__init
+                     (Martlet__Project__FollowedTag         *message)
+{
+  static const Martlet__Project__FollowedTag init_value = MARTLET__PROJECT__FOLLOWED_TAG__INIT;
+  *message = init_value;
+}
+size_t martlet__project__followed_tag__get_packed_size
+                     (const Martlet__Project__FollowedTag *message)
+{
+  assert(message->base.descriptor == &martlet__project__followed_tag__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__followed_tag__pack
+                     (const Martlet__Project__FollowedTag *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__followed_tag__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__followed_tag__pack_to_buffer
+                     (const Martlet__Project__FollowedTag *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__followed_tag__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__FollowedTag *
+       martlet__project__followed_tag__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__FollowedTag *)
+     protobuf_c_message_unpack (&martlet__project__followed_tag__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__followed_tag__free_unpacked
+                     (Martlet__Project__FollowedTag *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__followed_tag__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__project__project_domain__init
                      (Martlet__Project__ProjectDomain         *message)
 {
@@ -367,7 +412,7 @@ void   martlet__project__mount_listing__free_unpacked
   assert(message->base.descriptor == &martlet__project__mount_listing__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__project__service_dependency__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__project__service_dependency__field_descriptors[3] =
 {
   {
     "service",
@@ -393,15 +438,28 @@ static const ProtobufCFieldDescriptor martlet__project__service_dependency__fiel
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "restarts",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ServiceDependency, restarts),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__service_dependency__field_indices_by_name[] = {
   1,   /* field[1] = condition */
+  2,   /* field[2] = restarts */
   0,   /* field[0] = service */
 };
 static const ProtobufCIntRange martlet__project__service_dependency__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__project__service_dependency__descriptor =
 {
@@ -411,7 +469,7 @@ const ProtobufCMessageDescriptor martlet__project__service_dependency__descripto
   "Martlet__Project__ServiceDependency",
   "martlet.project",
   sizeof(Martlet__Project__ServiceDependency),
-  2,
+  3,
   martlet__project__service_dependency__field_descriptors,
   martlet__project__service_dependency__field_indices_by_name,
   1,  martlet__project__service_dependency__number_ranges,
@@ -599,7 +657,7 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[17] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[19] =
 {
   {
     "version",
@@ -805,8 +863,33 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "tags",
+    24,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Project__ProjectRecord, n_tags),
+    offsetof(Martlet__Project__ProjectRecord, tags),
+    &martlet__project__followed_tag__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "auto_updated",
+    25,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__ProjectRecord, n_auto_updated),
+    offsetof(Martlet__Project__ProjectRecord, auto_updated),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
+  18,   /* field[18] = auto_updated */
   4,   /* field[4] = cause */
   15,   /* field[15] = changed_revision */
   12,   /* field[12] = completed */
@@ -821,6 +904,7 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
   9,   /* field[9] = secrets */
   2,   /* field[2] = services */
   3,   /* field[3] = since */
+  17,   /* field[17] = tags */
   8,   /* field[8] = unhealthy */
   0,   /* field[0] = version */
   11,   /* field[11] = volumes */
@@ -829,7 +913,7 @@ static const ProtobufCIntRange martlet__project__project_record__number_ranges[2
 {
   { 1, 0 },
   { 20, 13 },
-  { 0, 17 }
+  { 0, 19 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -839,11 +923,218 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  17,
+  19,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
   2,  martlet__project__project_record__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__followed_tag__field_descriptors[14] =
+{
+  {
+    "service",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, service),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_automatic",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, is_automatic),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "deployed",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, deployed),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "checked",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, checked),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "generation",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, generation),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failure",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "failing_since",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, failing_since),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "newest",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, newest),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "differences",
+    9,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__FollowedTag, n_differences),
+    offsetof(Martlet__Project__FollowedTag, differences),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rejected",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, rejected),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "rejection",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, rejection),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "backup_requested",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, backup_requested),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "backed_up",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, backed_up),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "backup_failure",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__FollowedTag, backup_failure),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__followed_tag__field_indices_by_name[] = {
+  12,   /* field[12] = backed_up */
+  13,   /* field[13] = backup_failure */
+  11,   /* field[11] = backup_requested */
+  3,   /* field[3] = checked */
+  2,   /* field[2] = deployed */
+  8,   /* field[8] = differences */
+  6,   /* field[6] = failing_since */
+  5,   /* field[5] = failure */
+  4,   /* field[4] = generation */
+  1,   /* field[1] = is_automatic */
+  7,   /* field[7] = newest */
+  9,   /* field[9] = rejected */
+  10,   /* field[10] = rejection */
+  0,   /* field[0] = service */
+};
+static const ProtobufCIntRange martlet__project__followed_tag__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 14 }
+};
+const ProtobufCMessageDescriptor martlet__project__followed_tag__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.FollowedTag",
+  "FollowedTag",
+  "Martlet__Project__FollowedTag",
+  "martlet.project",
+  sizeof(Martlet__Project__FollowedTag),
+  14,
+  martlet__project__followed_tag__field_descriptors,
+  martlet__project__followed_tag__field_indices_by_name,
+  1,  martlet__project__followed_tag__number_ranges,
+  (ProtobufCMessageInit) martlet__project__followed_tag__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__project__project_domain__field_descriptors[5] =

@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Project__ServiceDependency Martlet__Project__ServiceDependency;
 typedef struct Martlet__Project__ProjectService Martlet__Project__ProjectService;
 typedef struct Martlet__Project__ProjectRecord Martlet__Project__ProjectRecord;
+typedef struct Martlet__Project__FollowedTag Martlet__Project__FollowedTag;
 typedef struct Martlet__Project__ProjectDomain Martlet__Project__ProjectDomain;
 typedef struct Martlet__Project__ProjectUnitState Martlet__Project__ProjectUnitState;
 typedef struct Martlet__Project__ProjectUnit Martlet__Project__ProjectUnit;
@@ -87,10 +88,14 @@ struct  Martlet__Project__ServiceDependency
    */
   char *service;
   Martlet__Project__DependencyCondition condition;
+  /*
+   * The dependent service restarts when that one is updated.
+   */
+  protobuf_c_boolean restarts;
 };
 #define MARTLET__PROJECT__SERVICE_DEPENDENCY__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__service_dependency__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__PROJECT__DEPENDENCY_CONDITION__SERVICE_STARTED }
+    , (char *)protobuf_c_empty_string, MARTLET__PROJECT__DEPENDENCY_CONDITION__SERVICE_STARTED, 0 }
 
 
 /*
@@ -204,7 +209,7 @@ struct  Martlet__Project__ProjectRecord
   size_t n_domains;
   Martlet__Project__ProjectDomain **domains;
   /*
-   * If only `domains` has changed since, the record's mod revision before that; otherwise 0.
+   * If only `domains` or `tags` have changed since, the record's mod revision before that; otherwise 0.
    */
   int64_t changed_revision;
   /*
@@ -213,10 +218,78 @@ struct  Martlet__Project__ProjectRecord
    */
   size_t n_pending_images;
   char **pending_images;
+  /*
+   * Sorted by service. An earlier release drops them when it writes the record.
+   */
+  size_t n_tags;
+  Martlet__Project__FollowedTag **tags;
+  /*
+   * If the leading scheduler has begun this deployment by itself, the services that get new images.
+   */
+  size_t n_auto_updated;
+  char **auto_updated;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL, 0,NULL, 0,NULL }
+
+
+/*
+ * What is known about the tag of one service's image. A client sets `is_automatic`, and the leading
+ * scheduler the rest. Times are in seconds since 1970, 0 means never, and reasons are human-readable.
+ */
+struct  Martlet__Project__FollowedTag
+{
+  ProtobufCMessage base;
+  char *service;
+  /*
+   * The service has `auto_update` in `x-martlet`.
+   */
+  protobuf_c_boolean is_automatic;
+  /*
+   * Its `Image=`. The fields below are void when the service has another.
+   */
+  char *deployed;
+  /*
+   * When a machine was last asked about the tag, and PatchSettings.generation at that time.
+   */
+  uint64_t checked;
+  uint64_t generation;
+  /*
+   * Why that failed, and since when it has.
+   */
+  char *failure;
+  uint64_t failing_since;
+  /*
+   * The tag's image with its digest, unless that is the deployed one. With `is_automatic` it was pulled.
+   */
+  char *newest;
+  /*
+   * Those of "VOLUME", "EXPOSE" and "HEALTHCHECK" in which a pulled `newest` differs from `deployed`.
+   */
+  size_t n_differences;
+  char **differences;
+  /*
+   * The image of a deployment that was rolled back, and why it was.
+   */
+  char *rejected;
+  char *rejection;
+  /*
+   * The service's volumes need a backup from this time or later. The members' backup job takes it.
+   */
+  uint64_t backup_requested;
+  /*
+   * When the leader first saw those backups.
+   */
+  uint64_t backed_up;
+  /*
+   * Why there is no such backup.
+   */
+  char *backup_failure;
+};
+#define MARTLET__PROJECT__FOLLOWED_TAG__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__followed_tag__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -388,6 +461,25 @@ Martlet__Project__ProjectRecord *
 void   martlet__project__project_record__free_unpacked
                      (Martlet__Project__ProjectRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Project__FollowedTag methods */
+void   martlet__project__followed_tag__init
+                     (Martlet__Project__FollowedTag         *message);
+size_t martlet__project__followed_tag__get_packed_size
+                     (const Martlet__Project__FollowedTag   *message);
+size_t martlet__project__followed_tag__pack
+                     (const Martlet__Project__FollowedTag   *message,
+                      uint8_t             *out);
+size_t martlet__project__followed_tag__pack_to_buffer
+                     (const Martlet__Project__FollowedTag   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__FollowedTag *
+       martlet__project__followed_tag__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__followed_tag__free_unpacked
+                     (Martlet__Project__FollowedTag *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Project__ProjectDomain methods */
 void   martlet__project__project_domain__init
                      (Martlet__Project__ProjectDomain         *message);
@@ -494,6 +586,9 @@ typedef void (*Martlet__Project__ProjectService_Closure)
 typedef void (*Martlet__Project__ProjectRecord_Closure)
                  (const Martlet__Project__ProjectRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Project__FollowedTag_Closure)
+                 (const Martlet__Project__FollowedTag *message,
+                  void *closure_data);
 typedef void (*Martlet__Project__ProjectDomain_Closure)
                  (const Martlet__Project__ProjectDomain *message,
                   void *closure_data);
@@ -522,6 +617,7 @@ extern const ProtobufCEnumDescriptor    martlet__project__dependency_condition__
 extern const ProtobufCMessageDescriptor martlet__project__service_dependency__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__followed_tag__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_domain__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit_state__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit__descriptor;

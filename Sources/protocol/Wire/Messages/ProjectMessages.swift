@@ -131,14 +131,19 @@ package struct ServiceDependency: WireMessage {
     /// The name of a ProjectService.
     package var service: String
     package var condition: DependencyCondition
+    /// The dependent service restarts when that one is updated.
+    package var restarts: Bool
 
     package init() { self.init(service: "") }
 
     package init(
-        service: String = "", condition: DependencyCondition = DependencyCondition(rawValue: 0)
+        service: String = "",
+        condition: DependencyCondition = DependencyCondition(rawValue: 0),
+        restarts: Bool = false
     ) {
         self.service = service
         self.condition = condition
+        self.restarts = restarts
     }
 }
 
@@ -162,11 +167,13 @@ extension ServiceDependency: @unsafe Packed {
         self.init()
         service = unsafe String(unpacking: raw.service)
         condition = unsafe DependencyCondition(rawValue: Int32(bitPattern: raw.condition.rawValue))
+        restarts = unsafe raw.restarts != 0
     }
 
     package func pack(into raw: inout Martlet__Project__ServiceDependency, _ arena: MessageArena) {
         unsafe raw.service = arena.copy(service)
         unsafe raw.condition = .init(rawValue: UInt32(bitPattern: condition.rawValue))
+        unsafe raw.restarts = restarts ? 1 : 0
     }
 }
 
@@ -309,12 +316,18 @@ package struct ProjectRecord: WireMessage {
     package var isRefused: Bool
     /// The leading scheduler keeps these up to date, for the roles that cannot read the ingress.
     package var domains: [ProjectDomain]
-    /// If only `domains` has changed since, the record's mod revision before that; otherwise 0.
+    /// If only `domains` or `tags` have changed since, the record's mod revision before that;
+    /// otherwise 0.
     package var changedRevision: Int64
     /// The images that the next deployment takes for their tags, each as NAME:TAG@DIGEST with the
     /// registry's digest: those of `martlet compose pull` and `run`, and those that ran before
     /// `down`.
     package var pendingImages: [String]
+    /// Sorted by service. An earlier release drops them when it writes the record.
+    package var tags: [FollowedTag]
+    /// If the leading scheduler has begun this deployment by itself, the services that get new
+    /// images.
+    package var autoUpdated: [String]
 
     package init() { self.init(version: 0) }
 
@@ -335,7 +348,9 @@ package struct ProjectRecord: WireMessage {
         isRefused: Bool = false,
         domains: [ProjectDomain] = [],
         changedRevision: Int64 = 0,
-        pendingImages: [String] = []
+        pendingImages: [String] = [],
+        tags: [FollowedTag] = [],
+        autoUpdated: [String] = []
     ) {
         self.version = version
         self.phase = phase
@@ -354,6 +369,8 @@ package struct ProjectRecord: WireMessage {
         self.domains = domains
         self.changedRevision = changedRevision
         self.pendingImages = pendingImages
+        self.tags = tags
+        self.autoUpdated = autoUpdated
     }
 }
 
@@ -392,6 +409,8 @@ extension ProjectRecord: @unsafe Packed {
         domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
         changedRevision = unsafe raw.changed_revision
         pendingImages = unsafe Array(unpacking: raw.pending_images, raw.n_pending_images)
+        tags = unsafe Array(unpacking: raw.tags, raw.n_tags)
+        autoUpdated = unsafe Array(unpacking: raw.auto_updated, raw.n_auto_updated)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -419,6 +438,131 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.changed_revision = changedRevision
         unsafe raw.n_pending_images = pendingImages.count
         unsafe raw.pending_images = arena.copy(pendingImages)
+        unsafe raw.n_tags = tags.count
+        unsafe raw.tags = arena.copy(tags)
+        unsafe raw.n_auto_updated = autoUpdated.count
+        unsafe raw.auto_updated = arena.copy(autoUpdated)
+    }
+}
+
+/// What is known about the tag of one service's image. A client sets `is_automatic`, and the
+/// leading
+/// scheduler the rest. Times are in seconds since 1970, 0 means never, and reasons are
+/// human-readable.
+package struct FollowedTag: WireMessage {
+    package var service: String
+    /// The service has `auto_update` in `x-martlet`.
+    package var isAutomatic: Bool
+    /// Its `Image=`. The fields below are void when the service has another.
+    package var deployed: String
+    /// When a machine was last asked about the tag, and PatchSettings.generation at that time.
+    package var checked: UInt64
+    package var generation: UInt64
+    /// Why that failed, and since when it has.
+    package var failure: String
+    package var failingSince: UInt64
+    /// The tag's image with its digest, unless that is the deployed one. With `is_automatic` it was
+    /// pulled.
+    package var newest: String
+    /// Those of "VOLUME", "EXPOSE" and "HEALTHCHECK" in which a pulled `newest` differs from
+    /// `deployed`.
+    package var differences: [String]
+    /// The image of a deployment that was rolled back, and why it was.
+    package var rejected: String
+    package var rejection: String
+    /// The service's volumes need a backup from this time or later. The members' backup job takes
+    /// it.
+    package var backupRequested: UInt64
+    /// When the leader first saw those backups.
+    package var backedUp: UInt64
+    /// Why there is no such backup.
+    package var backupFailure: String
+
+    package init() { self.init(service: "") }
+
+    package init(
+        service: String = "",
+        isAutomatic: Bool = false,
+        deployed: String = "",
+        checked: UInt64 = 0,
+        generation: UInt64 = 0,
+        failure: String = "",
+        failingSince: UInt64 = 0,
+        newest: String = "",
+        differences: [String] = [],
+        rejected: String = "",
+        rejection: String = "",
+        backupRequested: UInt64 = 0,
+        backedUp: UInt64 = 0,
+        backupFailure: String = ""
+    ) {
+        self.service = service
+        self.isAutomatic = isAutomatic
+        self.deployed = deployed
+        self.checked = checked
+        self.generation = generation
+        self.failure = failure
+        self.failingSince = failingSince
+        self.newest = newest
+        self.differences = differences
+        self.rejected = rejected
+        self.rejection = rejection
+        self.backupRequested = backupRequested
+        self.backedUp = backedUp
+        self.backupFailure = backupFailure
+    }
+}
+
+extension FollowedTag {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension FollowedTag: @unsafe Packed {
+    package static var name: StaticString { "FollowedTag" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__FollowedTag>) {
+        unsafe martlet__project__followed_tag__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__FollowedTag) {
+        self.init()
+        service = unsafe String(unpacking: raw.service)
+        isAutomatic = unsafe raw.is_automatic != 0
+        deployed = unsafe String(unpacking: raw.deployed)
+        checked = unsafe raw.checked
+        generation = unsafe raw.generation
+        failure = unsafe String(unpacking: raw.failure)
+        failingSince = unsafe raw.failing_since
+        newest = unsafe String(unpacking: raw.newest)
+        differences = unsafe Array(unpacking: raw.differences, raw.n_differences)
+        rejected = unsafe String(unpacking: raw.rejected)
+        rejection = unsafe String(unpacking: raw.rejection)
+        backupRequested = unsafe raw.backup_requested
+        backedUp = unsafe raw.backed_up
+        backupFailure = unsafe String(unpacking: raw.backup_failure)
+    }
+
+    package func pack(into raw: inout Martlet__Project__FollowedTag, _ arena: MessageArena) {
+        unsafe raw.service = arena.copy(service)
+        unsafe raw.is_automatic = isAutomatic ? 1 : 0
+        unsafe raw.deployed = arena.copy(deployed)
+        unsafe raw.checked = checked
+        unsafe raw.generation = generation
+        unsafe raw.failure = arena.copy(failure)
+        unsafe raw.failing_since = failingSince
+        unsafe raw.newest = arena.copy(newest)
+        unsafe raw.n_differences = differences.count
+        unsafe raw.differences = arena.copy(differences)
+        unsafe raw.rejected = arena.copy(rejected)
+        unsafe raw.rejection = arena.copy(rejection)
+        unsafe raw.backup_requested = backupRequested
+        unsafe raw.backed_up = backedUp
+        unsafe raw.backup_failure = arena.copy(backupFailure)
     }
 }
 
