@@ -277,7 +277,7 @@ void   martlet__patch__patch_record__free_unpacked
   assert(message->base.descriptor == &martlet__patch__patch_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__patch__release_builder__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__patch__release_builder__field_descriptors[3] =
 {
   {
     "version",
@@ -303,15 +303,28 @@ static const ProtobufCFieldDescriptor martlet__patch__release_builder__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "generic_kernel",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Patch__ReleaseBuilder, generic_kernel),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__patch__release_builder__field_indices_by_name[] = {
+  2,   /* field[2] = generic_kernel */
   1,   /* field[1] = image */
   0,   /* field[0] = version */
 };
 static const ProtobufCIntRange martlet__patch__release_builder__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__patch__release_builder__descriptor =
 {
@@ -321,7 +334,7 @@ const ProtobufCMessageDescriptor martlet__patch__release_builder__descriptor =
   "Martlet__Patch__ReleaseBuilder",
   "martlet.patch",
   sizeof(Martlet__Patch__ReleaseBuilder),
-  2,
+  3,
   martlet__patch__release_builder__field_descriptors,
   martlet__patch__release_builder__field_indices_by_name,
   1,  martlet__patch__release_builder__number_ranges,

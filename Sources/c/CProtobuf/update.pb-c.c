@@ -1433,7 +1433,7 @@ const ProtobufCMessageDescriptor martlet__update__update_status_request__descrip
   (ProtobufCMessageInit) martlet__update__update_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[13] =
+static const ProtobufCFieldDescriptor martlet__update__update_status_response__field_descriptors[14] =
 {
   {
     "machine",
@@ -1591,6 +1591,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_status_response__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "patches",
+    14,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Update__UpdateStatusResponse, n_patches),
+    offsetof(Martlet__Update__UpdateStatusResponse, patches),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_status_response__field_indices_by_name[] = {
   3,   /* field[3] = activity */
@@ -1602,6 +1614,7 @@ static const unsigned martlet__update__update_status_response__field_indices_by_
   9,   /* field[9] = history */
   11,   /* field[11] = last_check */
   0,   /* field[0] = machine */
+  13,   /* field[13] = patches */
   12,   /* field[12] = reboot_called_off */
   8,   /* field[8] = record */
   2,   /* field[2] = slots */
@@ -1610,7 +1623,7 @@ static const unsigned martlet__update__update_status_response__field_indices_by_
 static const ProtobufCIntRange martlet__update__update_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 13 }
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_status_response__descriptor =
 {
@@ -1620,7 +1633,7 @@ const ProtobufCMessageDescriptor martlet__update__update_status_response__descri
   "Martlet__Update__UpdateStatusResponse",
   "martlet.update",
   sizeof(Martlet__Update__UpdateStatusResponse),
-  13,
+  14,
   martlet__update__update_status_response__field_descriptors,
   martlet__update__update_status_response__field_indices_by_name,
   1,  martlet__update__update_status_response__number_ranges,
@@ -2417,7 +2430,7 @@ const ProtobufCMessageDescriptor martlet__update__update_offer__descriptor =
   (ProtobufCMessageInit) martlet__update__update_offer__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[25] =
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[26] =
 {
   {
     "version",
@@ -2719,6 +2732,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "generic_kernel",
+    26,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, generic_kernel),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_record__field_indices_by_name[] = {
   4,   /* field[4] = address */
@@ -2732,6 +2757,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
   3,   /* field[3] = floor */
   16,   /* field[16] = follows_source */
   12,   /* field[12] = follows_stages */
+  25,   /* field[25] = generic_kernel */
   22,   /* field[22] = has_source */
   7,   /* field[7] = hold */
   10,   /* field[10] = keys */
@@ -2750,7 +2776,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 25 }
+  { 0, 26 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
 {
@@ -2760,7 +2786,7 @@ const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
   "Martlet__Update__UpdateRecord",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRecord),
-  25,
+  26,
   martlet__update__update_record__field_descriptors,
   martlet__update__update_record__field_indices_by_name,
   1,  martlet__update__update_record__number_ranges,

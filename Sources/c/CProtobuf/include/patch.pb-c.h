@@ -39,10 +39,14 @@ struct  Martlet__Patch__ReleaseBuilder
    * A pushed image, with its digest.
    */
   char *image;
+  /*
+   * As in UpdateRecord.
+   */
+  protobuf_c_boolean generic_kernel;
 };
 #define MARTLET__PATCH__RELEASE_BUILDER__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__patch__release_builder__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Patch__PatchSettings
@@ -67,7 +71,7 @@ struct  Martlet__Patch__PatchSettings
   size_t n_builders;
   Martlet__Patch__ReleaseBuilder **builders;
   /*
-   * Rises with each change, and with each request for a check.
+   * Rises with each request for a check, which an operator's change is too.
    */
   uint64_t generation;
   /*

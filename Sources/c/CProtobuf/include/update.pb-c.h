@@ -218,10 +218,15 @@ struct  Martlet__Update__UpdateStatusResponse
    * Why the coordinated reboot that an operator last asked for was called off; human-readable.
    */
   char *reboot_called_off;
+  /*
+   * The state of the cluster's patches, a line each; human-readable. Empty without the store.
+   */
+  size_t n_patches;
+  char **patches;
 };
 #define MARTLET__UPDATE__UPDATE_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 /*
@@ -572,10 +577,14 @@ struct  Martlet__Update__UpdateRecord
    */
   uint64_t built;
   uint64_t newest_package;
+  /*
+   * Its release has Debian's kernel for real hardware, and not the one for virtual machines.
+   */
+  protobuf_c_boolean generic_kernel;
 };
 #define MARTLET__UPDATE__UPDATE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0 }
 
 
 struct  Martlet__Update__RolloutMachine

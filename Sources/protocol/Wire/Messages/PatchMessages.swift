@@ -9,12 +9,15 @@ package struct ReleaseBuilder: WireMessage {
     package var version: String
     /// A pushed image, with its digest.
     package var image: String
+    /// As in UpdateRecord.
+    package var genericKernel: Bool
 
     package init() { self.init(version: "") }
 
-    package init(version: String = "", image: String = "") {
+    package init(version: String = "", image: String = "", genericKernel: Bool = false) {
         self.version = version
         self.image = image
+        self.genericKernel = genericKernel
     }
 }
 
@@ -38,11 +41,13 @@ extension ReleaseBuilder: @unsafe Packed {
         self.init()
         version = unsafe String(unpacking: raw.version)
         image = unsafe String(unpacking: raw.image)
+        genericKernel = unsafe raw.generic_kernel != 0
     }
 
     package func pack(into raw: inout Martlet__Patch__ReleaseBuilder, _ arena: MessageArena) {
         unsafe raw.version = arena.copy(version)
         unsafe raw.image = arena.copy(image)
+        unsafe raw.generic_kernel = genericKernel ? 1 : 0
     }
 }
 
@@ -58,7 +63,7 @@ package struct PatchSettings: WireMessage {
     /// The OpenPGP key of a mirror that signs its own lists; empty for Debian's keys.
     package var archiveKey: [UInt8]
     package var builders: [ReleaseBuilder]
-    /// Rises with each change, and with each request for a check.
+    /// Rises with each request for a check, which an operator's change is too.
     package var generation: UInt64
     /// When `on` was last set.
     package var since: UInt64

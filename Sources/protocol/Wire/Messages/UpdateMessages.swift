@@ -272,6 +272,8 @@ package struct UpdateStatusResponse: WireMessage {
     package var lastCheck: String
     /// Why the coordinated reboot that an operator last asked for was called off; human-readable.
     package var rebootCalledOff: String
+    /// The state of the cluster's patches, a line each; human-readable. Empty without the store.
+    package var patches: [String]
 
     package init() { self.init(machine: "") }
 
@@ -288,7 +290,8 @@ package struct UpdateStatusResponse: WireMessage {
         history: [UpdateEvent] = [],
         source: String = "",
         lastCheck: String = "",
-        rebootCalledOff: String = ""
+        rebootCalledOff: String = "",
+        patches: [String] = []
     ) {
         self.machine = machine
         self.boot = boot
@@ -303,6 +306,7 @@ package struct UpdateStatusResponse: WireMessage {
         self.source = source
         self.lastCheck = lastCheck
         self.rebootCalledOff = rebootCalledOff
+        self.patches = patches
     }
 }
 
@@ -337,6 +341,7 @@ extension UpdateStatusResponse: @unsafe Packed {
         source = unsafe String(unpacking: raw.source)
         lastCheck = unsafe String(unpacking: raw.last_check)
         rebootCalledOff = unsafe String(unpacking: raw.reboot_called_off)
+        patches = unsafe Array(unpacking: raw.patches, raw.n_patches)
     }
 
     package func pack(
@@ -358,6 +363,8 @@ extension UpdateStatusResponse: @unsafe Packed {
         unsafe raw.source = arena.copy(source)
         unsafe raw.last_check = arena.copy(lastCheck)
         unsafe raw.reboot_called_off = arena.copy(rebootCalledOff)
+        unsafe raw.n_patches = patches.count
+        unsafe raw.patches = arena.copy(patches)
     }
 }
 
@@ -1076,6 +1083,8 @@ package struct UpdateRecord: WireMessage {
     /// since 1970; 0 if unknown.
     package var built: UInt64
     package var newestPackage: UInt64
+    /// Its release has Debian's kernel for real hardware, and not the one for virtual machines.
+    package var genericKernel: Bool
 
     package init() { self.init(version: "") }
 
@@ -1104,7 +1113,8 @@ package struct UpdateRecord: WireMessage {
         buildsPatches: Bool = false,
         hasSource: Bool = false,
         built: UInt64 = 0,
-        newestPackage: UInt64 = 0
+        newestPackage: UInt64 = 0,
+        genericKernel: Bool = false
     ) {
         self.version = version
         self.confirmed = confirmed
@@ -1131,6 +1141,7 @@ package struct UpdateRecord: WireMessage {
         self.hasSource = hasSource
         self.built = built
         self.newestPackage = newestPackage
+        self.genericKernel = genericKernel
     }
 }
 
@@ -1177,6 +1188,7 @@ extension UpdateRecord: @unsafe Packed {
         hasSource = unsafe raw.has_source != 0
         built = unsafe raw.built
         newestPackage = unsafe raw.newest_package
+        genericKernel = unsafe raw.generic_kernel != 0
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: MessageArena) {
@@ -1210,6 +1222,7 @@ extension UpdateRecord: @unsafe Packed {
         unsafe raw.has_source = hasSource ? 1 : 0
         unsafe raw.built = built
         unsafe raw.newest_package = newestPackage
+        unsafe raw.generic_kernel = genericKernel ? 1 : 0
     }
 }
 
