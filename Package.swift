@@ -199,7 +199,7 @@ let package = Package(
         library("cluster/IngressKeys", ["ServiceRegistration", "TLS", "CTLS", "Wire", "Base"]),
         library("cluster/Backups", ["Base"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
-        library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),
+        library("cluster/Timeline", ["ClusterModel", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/Diagnostics",
             [
@@ -247,7 +247,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
-                "Readiness", "ImageCatalog", "Containers", "IngressModel",
+                "Readiness", "ImageCatalog", "Containers", "IngressModel", "VolumeControl",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -694,6 +694,7 @@ let package = Package(
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
                 "Base", "ImageCatalog", "IngressModel", "NetworkModel", "ActiveRollouts",
+                "Problems", "VolumeControl",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),

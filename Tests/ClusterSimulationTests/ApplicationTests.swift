@@ -30,6 +30,12 @@ import Testing
         #expect(ClusterSimulation.run(clean).violation == nil, "replay: \(clean.line)")
     }
 
+    @Test func theLeaderUpdatesADatabaseWhoseTagMoves() {
+        let report = (6...20).lazy.map { ClusterSimulation.run(options($0, only: "pull")) }
+            .first { $0.counters.autoUpdates > 0 || $0.violation != nil }
+        #expect(report != nil && report?.violation == nil)
+    }
+
     @Test func aSeedMakesTheSameRunAgain() {
         var options = ClusterSimulation.Options(seed: 3)
         options.hasApplication = true

@@ -31,6 +31,28 @@ import UnitFiles
         #expect(try converted.project.convert(ComposeRun("a"), inputs).unnamedVolumes == ["/data"])
     }
 
+    @Test func autoUpdateIsNotInTheUnit() throws {
+        let (on, off) = (
+            try Converted(web: "x-martlet: {auto_update: true}").unit(),
+            try Converted(web: "x-martlet: {auto_update: false}").unit()
+        )
+        #expect(on.isAutoUpdated && !off.isAutoUpdated && on.text == off.text)
+        let shared = try Converted(
+            web: "x-martlet: {auto_update: true}", "  job: {image: 'web:latest'}")
+        #expect(shared.messages.contains("service 'job' keeps its image when 'web' gets a new one"))
+    }
+
+    @Test(arguments: [
+        ("build: .", "true", "its image is built"),
+        ("image: '\(reference)'", "true", "its image names a digest"),
+        ("image: web, pull_policy: never", "true", "its 'pull_policy' is 'never'"),
+        ("image: web", "weekly", "true or false"),
+    ])
+    func autoUpdateNeedsATag(keys: String, value: String, reason: String) {
+        let text = "services: {web: {\(keys), x-martlet: {auto_update: \(value)}}}"
+        #expect(refusal { try Converted(text, files: ["Dockerfile": "FROM web"]) }.contains(reason))
+    }
+
     @Test func theUnitKeepsWhatWasResolved() throws {
         let text = #"""
             {"Volumes": {"/a \"b\"\n": {}}, "ExposedPorts": {"80": {}, "53/udp": {}, "22/tcp": {}},

@@ -21,6 +21,8 @@ struct TestCluster {
     var controller = ProjectController()
     /// These units crash whatever their file says.
     var broken: Set<String> = []
+    /// So do the units with these values of `Image=`.
+    var brokenImages: Set<String> = []
     var restarts: UInt32 = 0
     /// The ingress's plan and the reports of domains are written too.
     var planner: IngressPlanner?
@@ -45,8 +47,8 @@ struct TestCluster {
             text: "[Container]\nImage=a\nExec=\(behaviour)\n\(more)\n[X-Martlet]\n"
                 + (count.map { "Count=\($0)\n" } ?? ""),
             dependencies: after.sorted { $0.key < $1.key }.map {
-                ServiceDependency(service: $0, condition: $1)
-            }, restartsWith: restartsWith)
+                ServiceDependency(service: $0, condition: $1, restarts: restartsWith.contains($0))
+            })
     }
 
     /// Begins a deployment, and returns its plan.
@@ -85,6 +87,9 @@ struct TestCluster {
 
     mutating func run(seconds: Int) { for _ in 0..<seconds { tick() } }
 
+    /// Lets time pass in which nothing happens.
+    mutating func skip(seconds: UInt64) { second += seconds }
+
     /// The `Exec=` of each stored unit.
     var stored: [String: String] {
         view.desiredStates.compactMapValues { UnitFile($0.text).value("Container", "Exec") }
@@ -115,12 +120,22 @@ struct TestCluster {
         events.append("\(second) \(value == nil ? "delete" : "put") \(unit)")
     }
 
-    mutating func transact(_ request: TxnRequest) {
-        let holds = request.compare.allSatisfy {
-            $0.target == .value
-                ? store[$0.key]?.value == $0.value : store[$0.key]?.modRevision ?? 0 == $0.number
+    /// The only comparison of a range is that nothing below a prefix has changed.
+    func holds(_ request: TxnRequest) -> Bool {
+        request.compare.allSatisfy { compare in
+            guard compare.rangeEnd.isEmpty else {
+                return store.allSatisfy {
+                    !$0.starts(with: compare.key) || $1.modRevision < compare.number
+                }
+            }
+            let pair = store[compare.key]
+            return compare.target == .value
+                ? pair?.value == compare.value : pair?.modRevision ?? 0 == compare.number
         }
-        #expect(holds)
+    }
+
+    mutating func transact(_ request: TxnRequest) {
+        #expect(holds(request))
         for operation in request.success {
             if case .put(let request)? = operation.operation { put(request.key, request.value) }
             guard case .deleteRange(let range)? = operation.operation else { continue }
@@ -176,7 +191,8 @@ struct TestCluster {
         let isDue = second - running[unit]!.since >= words.last.flatMap { UInt64($0) } ?? 0
         var report = UnitReport(active: "active", hash: spec.hash, restarts: spec.restarts)
         report.health = words[0] == "ok" && isDue || isJob ? .unchecked : .unproven
-        if words[0] == "crash" && !isJob || broken.contains(unit) {
+        let isBroken = broken.contains(unit) || brokenImages.contains(where: spec.text.contains)
+        if words[0] == "crash" && !isJob || isBroken {
             (report.active, report.sub) = ("activating", "auto-restart")
             report.failure = "exited with status 1"
         }

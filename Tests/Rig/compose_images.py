@@ -1,15 +1,18 @@
 """`martlet compose up` knows the images that it deploys, and the cluster keeps them."""
 
+import base64
+import itertools
 import json
 import shutil
 
 from clusters import TWO_WITH_REGISTRY
 from container_images import REGISTRY, push
-from image_nodes import main, node, slow, until
+from image_nodes import destructive, main, node, slow, until
 from nodes import rig_folder
-from releases import FOLDER, martlet, query
+from releases import FOLDER, martlet, problem_kinds, query
 
 SERVE = ["sh", "-c", "trap exit TERM; httpd -p 3000 -h /app; sleep 999 & wait"]
+GENERATIONS = itertools.count(1)
 
 
 def cleanup():
@@ -107,6 +110,93 @@ def test_a_database_keeps_its_digest_while_its_project_is_down():
     compose("paused", services, "up")
     until("the new image runs", lambda: version("paused", "db") == "new")
     compose("paused", services, "down", "--volumes", "--yes")
+
+
+def open_window():
+    """Each change of the window also makes the cluster check its tags."""
+    settings = b"\x12\x0900:00 24h\x38" + bytes([next(GENERATIONS)])
+    parts = [base64.b64encode(part).decode() for part in (b"\0updates/patching", settings)]
+    martlet("store", "put", "--base64", *parts)
+
+
+def await_warning(kind, words):
+    def find():
+        return [row for row in query("health")["problems"] if row["kind"] == kind and words in row["cause"]]
+
+    return until(f"health lists {kind}", find)[0]
+
+
+def await_update(project, digest):
+    def is_deployed():
+        listed = query("compose", "ps", "-p", project)
+        return listed["phase"] == "deployed" and digest[:19] in listed["services"][0]["image"]
+
+    until("the new image is deployed", is_deployed)
+
+
+@slow
+def test_a_tag_is_checked_without_a_download():
+    image = f"{REGISTRY}/watched:1"
+    first = push("watched:1", "first")
+
+    def newest():
+        words = ["martlet", "image", "push", "--namespace=watched", "--pull=check", "--", f"{image}@{first}"]
+        return json.loads(node("n1", *words).stdout)["newest"]
+
+    before = node("n1", "podman", "images", "--all", "--quiet").stdout
+    assert newest() == first
+    second = push("watched:1", "second")
+    assert newest() == second
+    assert node("n1", "podman", "images", "--all", "--quiet").stdout == before
+
+
+@slow
+@destructive
+def test_the_cluster_deploys_new_images_by_itself():
+    push("followed:1", "first", Cmd=SERVE)
+    image = f"{REGISTRY}/followed:1"
+    services = {"db": {"image": image, "volumes": ["/data"], "restart": "always"}}
+    compose("auto", services, "up")
+    compose("auto", services, "exec", "db", "sh", "-c", "echo row >/data/rows; touch /unrestarted")
+    services["db"]["x-martlet"] = {"auto_update": True}
+    assert "turns automatic updates on" in compose("auto", services, "up").stderr
+    compose("auto", services, "exec", "db", "rm", "/unrestarted")
+
+    def back_up():
+        """The timer would start the job within five minutes."""
+        node("n1", "systemctl", "start", "--wait", "martlet-backup-volumes")
+        return query("compose", "ps", "-p", "auto")["version"] > deployed
+
+    second = push("followed:1", "second", Cmd=SERVE)
+    deployed = query("compose", "ps", "-p", "auto")["version"]
+    open_window()
+    await_warning("image-update-blocked", "no backup target")
+    assert second[:19] in compose("auto", services, "ps").stderr and version("auto", "db") == "first"
+    node("n1", "mkdir", "-p", "/var/backups-of-tests")
+    martlet("backup", "target", "set", "/var/backups-of-tests")
+    until("the update begins", back_up, pause=2)
+    await_update("auto", second)
+    assert version("auto", "db") == "second"
+    assert f"updated automatically: 'db' to {image}@{second[:19]}" in martlet("events").stdout
+    assert "nothing to change" in compose("auto", services, "up").stdout
+
+    bad = push("followed:1", "bad", Cmd=["false"])
+    deployed = query("compose", "ps", "-p", "auto")["version"]
+    open_window()
+    until("the update begins", back_up, pause=2)
+    assert bad[:19] in await_warning("image-rejected", "service 'db'")["subject"]
+    until("the rollback has ended", lambda: query("compose", "ps", "-p", "auto")["phase"] == "rolled-back")
+    assert version("auto", "db") == "second"
+
+    push("followed:next", "pushed", Cmd=SERVE)
+    node("n1", "podman", "pull", f"{REGISTRY}/followed:next")
+    deployed = query("compose", "ps", "-p", "auto")["version"]
+    pushed = node("n1", "martlet", "image", "push", f"{REGISTRY}/followed:next", "--name", image, "--json")
+    until("the update begins", back_up, pause=2)
+    await_update("auto", json.loads(pushed.stdout)[0]["digest"])
+    assert version("auto", "db") == "pushed" and "image-rejected" not in problem_kinds()
+    assert compose("auto", services, "exec", "db", "cat", "/data/rows").stdout == "row\n"
+    compose("auto", services, "down", "--volumes", "--yes")
 
 
 if __name__ == "__main__":

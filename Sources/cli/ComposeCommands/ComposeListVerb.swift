@@ -24,7 +24,7 @@ package struct ComposeListVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         let client = ProjectClient(try project.name(session), session)
-        let view = try client.read(with: ProjectImages.kinds)
+        let view = try client.read(with: ProjectImages.kinds + [.updates])
         let record = view.projects[client.name] ?? ProjectRecord()
         guard !listing.isRequested else {
             let selected = record.services.isEmpty ? [] : try client.services(services, in: view)
@@ -48,22 +48,19 @@ package struct ComposeListVerb: Verb {
             if application?.state == "pending", let cause = view.trouble(of: service) {
                 session.note("'\(service.name)': \(cause.printable)")
             }
-            guard let next = images.next(for: service.name) else { continue }
-            session.note(
-                "the tag of '\(service.name)' has moved; 'martlet compose up' deploys "
-                    + ServiceImage.shortened(next).printable)
+            if let note = images.note(on: service.name) { session.note(note.printable) }
         }
         let lines = [
             table.text, "", TerminalText.escape("project '\(client.name)': \(record.summary)"),
         ]
         session.print(
-            json(client.name, record, rows, view, urls: domains.map(\.url)),
+            json(client.name, record, rows, view, images, urls: domains.map(\.url)),
             or: (lines + domains.map { "  " + $0.summary }).joined(separator: "\n"))
     }
 
     private func json(
         _ name: String, _ record: ProjectRecord, _ rows: [(ProjectService, Application?)],
-        _ view: ClusterView, urls: [String]
+        _ view: ClusterView, _ images: ProjectImages, urls: [String]
     ) -> JSON {
         let services = rows.map { service, application in
             (application?.json
@@ -73,6 +70,10 @@ package struct ComposeListVerb: Verb {
                 .adding([
                     JSON.Member("service", .string(service.name)),
                     JSON.Member("machines", .array(view.machines(of: service).map(JSON.string))),
+                    JSON.Member(
+                        "auto_update", .bool(images.tag(of: service.name)?.isAutomatic == true)),
+                    JSON.Member(
+                        "newer_image", images.newer(for: service.name).map(JSON.string) ?? .null),
                 ])
         }
         return Rendering.object([

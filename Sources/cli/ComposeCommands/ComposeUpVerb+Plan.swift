@@ -25,6 +25,10 @@ extension ComposeUpVerb {
                 "unlike in Docker, a service without 'restart' starts again after a failure: "
                     + Formatting.names(names))
         }
+        let (on, off) = plan.switchedAutoUpdates
+        for (names, state) in [(on, "on"), (off, "off")] where !names.isEmpty {
+            session.note("this turns automatic updates \(state) for \(Formatting.names(names))")
+        }
         if dryRun, !noBuild, !project.builds.isEmpty {
             session.note(
                 "a build may also change \(Formatting.names(project.builds.map(\.service)))")

@@ -190,12 +190,12 @@ extension DeploymentRequest.Service {
                 case .healthy: .serviceHealthy
                 case .completed: .serviceCompleted
                 }
-            return ServiceDependency(service: dependency.service, condition: condition)
+            return ServiceDependency(
+                service: dependency.service, condition: condition, restarts: dependency.restarts)
         }
         self.init(
             unit.service, unit: unit.name, text: unit.text, dependencies: dependencies,
-            restartsWith: unit.dependencies.filter(\.restarts).map(\.service),
             externalVolumes: unit.externalVolumes)
-        (peers, remedy) = (unit.peers, unit.remedy)
+        (peers, remedy, isAutoUpdated) = (unit.peers, unit.remedy, unit.isAutoUpdated)
     }
 }

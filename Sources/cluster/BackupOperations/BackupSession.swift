@@ -21,7 +21,7 @@ package protocol BackupSession {
     /// Runs `body` on another thread, so that the connections stay alive.
     func blocking<Value>(_ body: @escaping () throws -> Value) throws -> Value
 
-    /// Reads the units, machines, volumes and pushed images.
+    /// Reads the units, machines, volumes, pushed images and projects.
     func volumeView() throws -> ClusterView
     func runBackupCommand(_ command: String, in unit: UnitName, on machine: String) throws
     /// `receive` gets an archive of each outermost volume, and no bytes at the end of each.

@@ -20,7 +20,9 @@ package struct ImageUsage {
         guard !records.images.isEmpty else { return }
         pending = Set(
             view.projects.flatMap { [records] project, record in
-                record.pendingImages.compactMap { records.find(ImageName($0), in: project)?.key }
+                let updates = record.tags.filter { $0.isAutomatic && $0.rejected.isEmpty }
+                return (record.pendingImages + updates.map(\.newest).filter { !$0.isEmpty })
+                    .compactMap { records.find(ImageName($0), in: project)?.key }
             })
         var parsed: Set<[String]> = []
         for (unit, text) in ImageUsage.files(in: view) {

@@ -9,6 +9,12 @@ package enum PlanRefusal: Error, Equatable {
     /// The state of the cluster does not allow it.
     case failed(String)
 
+    package var message: String {
+        switch self {
+        case .usage(let text), .failed(let text): text
+        }
+    }
+
     /// For changing an instance that the count of its stored `template` has created; nil for others.
     package static func managed(_ name: UnitName, by template: StoredUnitSpec?) -> PlanRefusal? {
         guard let owner = name.template, template?.spec.covers(name) == true else { return nil }

@@ -93,6 +93,8 @@ enum Limits {
     static let firstRetry = Instant.Span.seconds(1)
     static let longestRetry = Instant.Span.seconds(15)
 
+    /// For so long the checks of a tag may fail, for a service with `auto_update`.
+    static let tagFailureSeconds: UInt64 = 6 * 3_600
     /// Samples of one metric.
     static let samples = 10_000
     /// What a standby copy may take beyond two of its intervals, and a step of a move in all.

@@ -48,6 +48,8 @@ package struct Problem: Equatable, Sendable {
         case volumeNotMounted = "volume-not-mounted"
         case imageLost = "image-lost"
         case imageDegraded = "image-degraded"
+        case imageRejected = "image-rejected"
+        case imageUpdateBlocked = "image-update-blocked"
         case rolloutHalted = "rollout-halted"
         case rolloutRollingBack = "rollout-rolling-back"
         case rolloutBlocked = "rollout-blocked"

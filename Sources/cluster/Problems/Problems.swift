@@ -49,6 +49,7 @@ extension ClusterView {
         let all =
             storeFindings(reboots, at: now) + machineFindings(reboots, at: now)
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
+            + ImageUpdateRules.findings(in: self, at: now)
             + jobFindings(at: now) + webhooks
             + updateFindings + backupFindings(at: now) + networkFindings(reboots)
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)

@@ -59,6 +59,7 @@ struct Deployment {
     /// back.
     mutating func refuse(_ cause: String) {
         record.cause = cause
+        record.rejectUpdates(suspects: [], view)
         let isUnchanged = record.services.allSatisfy { service in
             view.projectUnits[service.unit].map { $0.before == view.state(ofUnit: service.unit) }
                 ?? true

@@ -93,11 +93,38 @@ package struct DeploymentPlan {
         let pulled = entries.prefix(request.services.count).compactMap {
             $0.pulledImage(after: previous)
         }
-        guard !isSettled(judge) || !request.edited.isEmpty || !pulled.isEmpty else { return }
+        let tags = request.tags(after: previous.tags)
+        guard
+            !isSettled(judge) || !request.edited.isEmpty || !pulled.isEmpty || changesUpdates(tags)
+        else { return }
         record = previous.successor(.deploying, entries.map(\.service), id: id, at: now)
-        record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))
-        record.setPending(pulled)
+        (record.tags, record.autoUpdated) = (tags, request.autoUpdated)
+        if request.autoUpdated.isEmpty {
+            record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))
+            record.setPending(pulled)
+        } else {
+            // Other services of the tag keep their image, but an earlier pull must not undo this update.
+            record.setPending(
+                pulled.filter { previous.pendingDigest(of: ImageName($0.tagged)) != nil })
+        }
         try write(request.secrets)
+    }
+
+    /// The services for which `auto_update` is turned on or off.
+    package var switchedAutoUpdates: (on: [String], off: [String]) {
+        let (old, new) = (
+            previous.tags.filter(\.isAutomatic).map(\.service),
+            record.tags.filter(\.isAutomatic).map(\.service)
+        )
+        return (new.filter { !old.contains($0) }, old.filter { !new.contains($0) })
+    }
+
+    /// An automatic update has only the record, so that must have the file's dependencies.
+    private func changesUpdates(_ tags: [FollowedTag]) -> Bool {
+        let names = [previous.tags, tags].map { $0.filter(\.isAutomatic).map(\.service) }
+        return names[0] != names[1]
+            || !names[1].isEmpty
+                && previous.services.map(\.dependencies) != entries.map(\.service.dependencies)
     }
 
     package var changedServices: Set<String> {
@@ -167,9 +194,10 @@ package struct DeploymentPlan {
             name: request.name, unit: request.unit.description, dependencies: request.dependencies)
         let stored = view.state(ofUnit: service.unit)
         let spec = UnitSpec(request.text, of: request.unit)
-        let runs = !request.unit.isTemplate || spec.count ?? 0 > 0
+        let runs = !request.unit.isTemplate || request.count > 0 || spec.count ?? 0 > 0
         var wanted = ProjectUnitState(
-            text: request.text, target: (runs ? UnitTarget.launched : .inactive).rawValue,
+            text: request.text, count: request.count,
+            target: (runs ? UnitTarget.launched : .inactive).rawValue,
             restarts: stored?.restarts ?? 0)
         if let stored, stored.text != wanted.text, runs, mayKeep(stored, for: request, spec) {
             let isSameCount =
@@ -218,7 +246,8 @@ package struct DeploymentPlan {
     private mutating func restartDependents(_ request: DeploymentRequest) {
         let updated = Set(entries.filter { $0.action == .update }.map(\.service.name))
         for (index, service) in request.services.enumerated()
-        where entries[index].action == nil && service.restartsWith.contains(where: updated.contains)
+        where entries[index].action == nil
+            && service.dependencies.contains(where: { $0.restarts && updated.contains($0.service) })
         {
             entries[index].wanted?.restarts += 1
         }

@@ -8,22 +8,23 @@ package struct DeploymentRequest {
         package let unit: UnitName
         package let text: String
         package let dependencies: [ServiceDependency]
-        /// The services after whose update it is restarted.
-        package let restartsWith: [String]
         /// The volumes that it names, but that do not belong to the project.
         let externalVolumes: [String]
         /// The members of its database cluster, of which one is updated at a time.
         package var peers: [String] = []
         /// The change to the file with which an update would not interrupt it, if there is one.
         package var remedy: String?
+        /// It has `auto_update`.
+        package var isAutoUpdated = false
+        /// As in `ProjectUnitState`; 0 for the number in `text`.
+        var count: UInt32 = 0
 
         package init(
             _ name: String, unit: UnitName, text: String, dependencies: [ServiceDependency] = [],
-            restartsWith: [String] = [], externalVolumes: [String] = []
+            externalVolumes: [String] = []
         ) {
             (self.name, self.unit, self.text) = (name, unit, text)
-            (self.dependencies, self.restartsWith) = (dependencies, restartsWith)
-            self.externalVolumes = externalVolumes
+            (self.dependencies, self.externalVolumes) = (dependencies, externalVolumes)
         }
     }
 
@@ -38,6 +39,8 @@ package struct DeploymentRequest {
     /// The services in whose volumes files have been edited. They restart, unless they have ended.
     package var edited: Set<String> = []
     package var secrets = ProjectSecrets()
+    /// In a request of `ImageUpdates`, the services that get new images.
+    var autoUpdated: [String] = []
 
     package init(_ project: String, _ services: [Service]) {
         (self.project, self.services) = (project, services)
@@ -49,6 +52,18 @@ package struct DeploymentRequest {
         let kept = withDependencies ? all.closure(of: names.sorted()) : names
         unselected.formUnion(services.map(\.name).filter { !kept.contains($0) })
         services.removeAll { !kept.contains($0.name) }
+    }
+
+    /// What is known about a tag is dropped when `auto_update` changes, so that it is checked anew.
+    func tags(after earlier: [FollowedTag]) -> [FollowedTag] {
+        let kept = earlier.filter { tag in
+            services.allSatisfy { $0.name != tag.service || $0.isAutoUpdated == tag.isAutomatic }
+        }
+        let added = services.filter { service in
+            service.isAutoUpdated && !kept.contains { $0.service == service.name }
+        }
+        return (kept + added.map { FollowedTag(service: $0.name, isAutomatic: true) })
+            .sorted { $0.service < $1.service }
     }
 
     /// The project's volumes after this request, in the form of `ProjectRecord.volumes`.

@@ -51,6 +51,32 @@ extension ProjectRecord {
                 return old.isEmpty || old.first == new ? nil : new
             }
         pendingImages.removeAll { rejected.contains(ImageName($0)) }
+        rejectUpdates(
+            suspects: services.filter { suspects.contains($0.name) && $0.step == .applied }, view)
+    }
+
+    /// The same for automatic updates. One that fails rejects all of its images if none is suspect, so
+    /// that it is never repeated as it was.
+    mutating func rejectUpdates(suspects: [ProjectService], _ view: ClusterView) {
+        let changes = services.compactMap { service -> (name: String, old: String, new: String)? in
+            let texts = view.projectUnits[service.unit]
+            let images = [texts?.before, texts?.wanted].compactMap {
+                ServiceImage(UnitFile($0?.text ?? ""))
+            }
+            guard images.count == 2, images[0].name == images[1].name,
+                images[0].reference != images[1].reference
+            else { return nil }
+            return (service.name, images[0].reference, images[1].reference)
+        }
+        let blamed = changes.filter { suspects.map(\.name).contains($0.name) }.map(\.new)
+        for change in changes
+        where blamed.contains(change.new) || blamed.isEmpty && autoUpdated.contains(change.name) {
+            guard
+                let index = tags.firstIndex(where: { $0.service == change.name && $0.isAutomatic })
+            else { continue }
+            tags[index] = tags[index].about(change.old)
+            tags[index].reject(change.new, cause)
+        }
     }
 }
 

@@ -34,14 +34,7 @@ extension ClusterView {
         return settled.sorted { $0.key < $1.key }.compactMap { project, record in
             var next = record
             next.domains = ProjectDomain.report(statuses[project] ?? [])
-            guard next != record else { return nil }
-            let (key, revision) = (
-                ProjectKeys(project: project).record, projectRevisions[project] ?? 0
-            )
-            if next.changedRevision == 0 { next.changedRevision = revision }
-            return TxnRequest(
-                compare: [Compare(target: .mod, key: key, number: revision)],
-                success: [.put(key, next.encoded)])
+            return next == record ? nil : ProjectKeys(project: project).report(next, after: self)
         }
     }
 }

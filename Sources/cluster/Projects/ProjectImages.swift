@@ -146,14 +146,23 @@ package struct ProjectImages {
 
     // MARK: What waits for a deployment
 
+    func image(of service: String) -> ServiceImage? {
+        deployed.first { $0.service == service }?.image
+    }
+
+    /// What the leading scheduler knows about the tag of the service's present image.
+    package func tag(of service: String) -> FollowedTag? {
+        stored.tags.first { $0.service == service }?.about(image(of: service)?.reference ?? "")
+    }
+
     /// Whether the service would change with this image.
     package func isNew(_ image: ServiceImage, for service: String) -> Bool {
-        image.reference != deployed.first { $0.service == service }?.image.reference
+        image.reference != self.image(of: service)?.reference
     }
 
     /// The reference that the service's tag has got since its deployment, by a pull or a push.
     package func next(for service: String) -> String? {
-        guard let own = deployed.first(where: { $0.service == service })?.image else { return nil }
+        guard let own = image(of: service) else { return nil }
         let reference =
             switch source(of: service, own.name ?? "", .missing, at: .zero) {
             case .deployed(let image): image.reference
@@ -161,6 +170,35 @@ package struct ProjectImages {
             case .machine(let pull, _): pull.reference
             }
         return reference == own.reference ? nil : reference
+    }
+
+    /// The same, or else the one that the leading scheduler has seen in the registry.
+    package func newer(for service: String) -> String? {
+        next(for: service) ?? tag(of: service).flatMap { $0.newest.isEmpty ? nil : $0.newest }
+    }
+
+    /// What `martlet compose ps` says about the service's tag.
+    package func note(on service: String) -> String? {
+        let tag = tag(of: service) ?? FollowedTag()
+        let text: String
+        if !tag.rejected.isEmpty {
+            text = "the image \(tag.rejected) of '\(service)' was rolled back: \(tag.rejection)"
+        } else if tag.isDeployable, tag.backupFailure.isEmpty {
+            // A role that is limited to the project cannot read the window.
+            let window = view.patches == PatchState() ? "" : " (\(view.patches.windowText))"
+            text =
+                "'\(service)' gets \(tag.newest) in the cluster's window\(window), if the project is healthy"
+        } else if let next = next(for: service) {
+            text = "the tag of '\(service)' has moved; 'martlet compose up' deploys \(next)"
+        } else if !tag.newest.isEmpty {
+            text =
+                "'\(service)' has a newer image, \(tag.newest); 'martlet compose up --pull always' deploys it"
+        } else if tag.isAutomatic, !tag.failure.isEmpty {
+            text = "cannot check the image of '\(service)' for updates: \(tag.failure)"
+        } else {
+            return nil
+        }
+        return ServiceImage.shortened(text)
     }
 
     /// Makes the next deployment take these images, which are given by service.

@@ -2,6 +2,7 @@
 ///
 /// - `DeploymentPlan` compares the wanted services with the cluster, and begins a deployment.
 /// - `ProjectImages` says which image each service runs, and when it is pulled.
+/// - `ImageUpdates` follows the services' tags, and deploys new images for those that ask for it.
 /// - `Outage` is a service that a plan interrupts, and `LogExcerpt` what a failed one has logged.
 /// - `ProjectSecrets` gives each value of a secret a name of its own, so that it can be rolled back.
 /// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
@@ -18,11 +19,12 @@
 /// - A unit never runs beside the one whose ports it takes over. The same holds for volumes, unless
 ///   the service's own containers share them.
 /// - Of the healthy members of a database cluster, one is updated or restored at a time.
+/// - An automatic update changes only `Image=`, and only of the services that ask for it.
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
-/// `ImageCatalog`, `IngressModel`, `Containers`, `UnitFiles`, `Wire`, `Base`. Never: the store,
-/// files, clocks.
+/// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `UnitFiles`, `Wire`, `Base`.
+/// Never: the store, files, clocks.
 internal import Base
 package import ClusterModel
 internal import Records
@@ -44,6 +46,16 @@ struct ProjectKeys {
         UnitName(exactly: service.unit).flatMap { $0.namespace == project[...] ? $0 : nil }
     }
 
+    /// Replaces the record that the view has with one in which only the leader's reports differ.
+    func report(_ next: ProjectRecord, after view: ClusterView) -> TxnRequest {
+        var next = next
+        let revision = view.projectRevisions[project] ?? 0
+        if next.changedRevision == 0 { next.changedRevision = revision }
+        return TxnRequest(
+            compare: [Compare(target: .mod, key: record, number: revision)],
+            success: [.put(record, next.encoded)])
+    }
+
     /// Deletes every `ProjectUnit`.
     var deletionOfTexts: Operation {
         let request = DeleteRangeRequest(key: record + [0], rangeEnd: SystemKeys.end(of: record))
@@ -61,7 +73,8 @@ extension ProjectRecord {
     {
         ProjectRecord(
             version: version + 1, phase: phase, services: services, since: now.nanoseconds,
-            secrets: secrets, id: id, volumes: volumes, pendingImages: pendingImages)
+            secrets: secrets, id: id, volumes: volumes, pendingImages: pendingImages,
+            tags: phase == .removing ? [] : tags)
     }
 
     /// The phase as `--json` has it.

@@ -8,7 +8,7 @@
 ///
 /// Invariant: a change has the same key whoever records it, so recording it twice adds nothing.
 ///
-/// Imports: `ClusterModel`, `Wire`, `Base`. Never: the store, clocks.
+/// Imports: `ClusterModel`, `Volumes`, `UnitFiles`, `Wire`, `Base`. Never: the store, clocks.
 internal import Wire
 
 package enum Timeline {

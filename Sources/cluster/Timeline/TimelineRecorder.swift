@@ -1,5 +1,6 @@
 package import Base
 internal import ClusterModel
+internal import UnitFiles
 internal import Volumes
 package import Wire
 
@@ -104,7 +105,15 @@ package struct TimelineRecorder: Sendable {
             ? "project '\(name)' is being rolled back: \(record.cause)"
             : record.phase == .deployed && !record.services.isEmpty
                 ? "project '\(name)' is deployed at version \(record.version)" : nil
-        return [Fact(text, identity: "\(record.id) \(record.phase)", isWarning: isBack)]
+        let updates = record.tags.filter { record.autoUpdated.contains($0.service) }.map {
+            "'\($0.service)' to \(ServiceImage.shortened($0.newest))"
+        }
+        let automatic =
+            record.phase == .deploying && !updates.isEmpty
+            ? "project '\(name)' is updated automatically: \(updates.joined(separator: ", "))" : nil
+        return [
+            Fact(text ?? automatic, identity: "\(record.id) \(record.phase)", isWarning: isBack)
+        ]
     }
 
     /// Standby copies are too frequent for the timeline.

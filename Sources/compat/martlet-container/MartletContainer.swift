@@ -12,6 +12,7 @@ enum MartletContainer {
     private static let usage = """
         usage: martlet-container pull IMAGE                 pull an image, and print its digest
                martlet-container resolve POLICY IMAGE       pull an image, and describe it
+               martlet-container check NAME:TAG@DIGEST      print the digest that the tag has now
                martlet-container gc [--force]               delete unused images if space is short
                martlet-container probe CONTAINER PROBES     run a container's probes until it exits
                martlet-container health CONTAINER FILE [PORT...]
@@ -71,6 +72,7 @@ enum MartletContainer {
         switch (verb, words.count) {
         case ("pull", 1): try Images.pull(words[0])
         case ("resolve", 2): try ImageResolution.run(words[0], words[1])
+        case ("check", 1): try TagCheck.run(words[0])
         case ("gc", _) where words.isEmpty || words == ["--force"]:
             try Images.collect(isForced: !words.isEmpty)
         case ("probe", 2): try ProbeRunner(container: words[0], probes: words[1]).run()

@@ -22,6 +22,8 @@ struct MartletOptions {
     /// The container's port, for the service's check and for domains that name none.
     private(set) var port: UInt16?
     private(set) var options: [Option] = []
+    /// Where `auto_update` is turned on. It is not in the unit, so a change restarts nothing.
+    private(set) var autoUpdate: Place?
 
     private static let sections = ["Unit", "Container", "Service", "X-Service", "X-Martlet"]
     private static let dataPolicies = ["Backup", "Standby"]
@@ -46,13 +48,16 @@ struct MartletOptions {
                     MartletOptions.domain)
             } else if key == "port" {
                 port = UInt16(try value.integer(1...65_535))
+            } else if matching(["AutoUpdate"]) != nil {
+                autoUpdate = try value.flag() ? value.place : nil
             } else if let section = matching(MartletOptions.sections) {
                 for (key, value) in try value.entries() { try add(section, key, value) }
             } else if let option = SchedulingOption.all.first(where: { matching([$0.name]) != nil })
             {
                 try add(option.section, option.name, value)
             } else {
-                let known = ["domains", "port", "schedule"] + MartletOptions.sections + names
+                let known =
+                    ["domains", "port", "schedule", "auto_update"] + MartletOptions.sections + names
                 let advice = Suggestion.question(key, among: known)
                 throw value.error(
                     "unknown key '\(key)' in 'x-martlet'"

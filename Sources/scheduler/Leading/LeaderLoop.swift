@@ -27,6 +27,8 @@ package struct LeaderLoop: Core {
         case connect(Call, address: String, via: String?)
         /// Posts JSON, or sends a GET without a body. Answered by `delivered`.
         case request(Call, url: String, body: String?)
+        /// Answered by `pulled`. It takes the place of an earlier one, which gets no answer.
+        case pull(Call, PullQuery)
         /// Keeps the webhook's URL for the next start, which may have no quorum to read it with.
         case saveWebhook(String?)
         /// For `Dispatcher`.
@@ -47,7 +49,8 @@ package struct LeaderLoop: Core {
     private var lastRun: Int?
     private var nextSurvey = Instant.never
 
-    /// `secret` returns new random bytes each time, for the tickets of volume transfers.
+    /// `secret` returns new random bytes each time, for the tickets of volume transfers and the IDs
+    /// of deployments.
     package init(
         machine: String, controllers: [ControllerKind] = ControllerKind.allCases,
         savedWebhook: String? = nil, secret: @escaping () -> [UInt8]

@@ -19,7 +19,8 @@
 package import Wire
 
 package enum ControllerKind: CaseIterable, Sendable {
-    case projects, rollouts, volumes, addresses, ingress, images, timeline, notifications
+    case projects, rollouts, volumes, addresses, ingress, images, imageUpdates, timeline,
+        notifications
 
     func make(machine: String, savedWebhook: String?, secret: @escaping () -> [UInt8])
         -> any LeaderController
@@ -31,6 +32,7 @@ package enum ControllerKind: CaseIterable, Sendable {
         case .addresses: AddressAdapter()
         case .ingress: IngressAdapter(machine: machine)
         case .images: ImageAdapter()
+        case .imageUpdates: ImageUpdateAdapter(secret: secret)
         case .timeline: TimelineAdapter()
         case .notifications: NotificationAdapter(machine: machine, savedWebhook: savedWebhook)
         }

@@ -12,6 +12,16 @@ package struct LogQuery: Equatable, Sendable {
     package var isJSON = false
 }
 
+/// A ticket for a pull (proto/image.proto), which is given to these machines until one succeeds.
+package struct PullQuery: Equatable, Sendable {
+    package let namespace: String
+    package let policy: String
+    package let image: String
+    package let machines: [String]
+    /// It tells a repetition from the query before it.
+    let generation: UInt64
+}
+
 /// What completes a call of `LeaderLoop`.
 package enum Answer: Equatable, Sendable {
     /// What has arrived in time, which may be nothing.
@@ -20,6 +30,8 @@ package enum Answer: Equatable, Sendable {
     case reached(Bool?)
     /// The failure is nil after a 2xx response.
     case delivered(failure: String?)
+    /// The output of the machine that has succeeded, or the failure of the first.
+    case pulled([UInt8], failure: String?)
     case store(StoreReply)
 }
 
@@ -31,6 +43,7 @@ enum Query: Equatable {
     case log(LogQuery)
     case connect(address: String, via: String?)
     case request(url: String, body: String?)
+    case pull(PullQuery)
 
     fileprivate func effect(_ call: LeaderLoop.Call) -> LeaderLoop.Effect {
         switch self {
@@ -39,6 +52,7 @@ enum Query: Equatable {
         case .log(let query): .readLog(call, query)
         case .connect(let address, let via): .connect(call, address: address, via: via)
         case .request(let url, let body): .request(call, url: url, body: body)
+        case .pull(let query): .pull(call, query)
         }
     }
 }

@@ -33,6 +33,8 @@ extension ClusterSimulation {
         package var endings = 0
         /// The commands of `martlet compose run` that were started.
         package var commands = 0
+        /// The deployments that the leader has begun for a tag's new image.
+        package var autoUpdates = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -46,7 +48,7 @@ extension ClusterSimulation {
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
                 \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings, \.commands,
-                \.handoverFaults, \.removals, \.losses, \.suggestedCommands,
+                \.handoverFaults, \.removals, \.losses, \.suggestedCommands, \.autoUpdates,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

@@ -47,6 +47,10 @@ final class LeaderHost {
             let target = world.nodes.first { [$0.name, $0.record.address].contains(host) }
             answer(.answered(call, .reached(target.map(process.node.reaches))))
         case .request(let call, _, _): answer(.answered(call, .delivered(failure: nil)))
+        case .pull(let call, let query):
+            if let result = world.application?.autoUpdates?.answer(query) {
+                answer(.answered(call, result))
+            }
         case .saveWebhook: break
         case .hints(let hints): dispatcher.send(.rollouts(hints))
         case .log(let line): world.note("\(process.node.name): \(line.text)")

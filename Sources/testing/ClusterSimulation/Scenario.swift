@@ -86,8 +86,10 @@ struct Scenario {
         actions = (OperatorAction.allCases + [.deploy]).filter {
             !generator.once(in: 3) && !options.without.contains("\($0)")
         }
+        var tags = SeededGenerator(seed: options.seed, name: "cluster.auto-update")
         let idle: [ControllerKind] =
-            actions.contains(.collect) ? [.timeline] : [.timeline, .images]
+            (actions.contains(.collect) ? [.timeline] : [.timeline, .images])
+            + (actions.contains(.pull) && tags.coin() ? [] : [.imageUpdates])
         controllers = ControllerKind.allCases.filter { !idle.contains($0) }
     }
 }

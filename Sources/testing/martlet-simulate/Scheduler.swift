@@ -149,6 +149,7 @@ extension ClusterSimulation.Counters {
             return
                 "\(events) events, \(faults) faults, \(restores) restores, \(userActions) orders, "
                 + "\(deployments) deployments, \(rollouts) rollouts, \(rollbacks) rollbacks, "
+                + "\(autoUpdates) automatic updates, "
                 + "\(data), \(endings) runs to an end, \(commands) one-off commands"
         }
         return "\(events) events, \(faults) faults, \(restores) restores, \(busErrors) bus errors, "

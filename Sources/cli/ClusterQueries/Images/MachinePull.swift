@@ -1,5 +1,6 @@
 package import Base
 internal import ClusterModel
+internal import ClusterOperations
 package import CommandBase
 internal import Containers
 internal import ImageCatalog
@@ -30,8 +31,28 @@ package struct MachinePull {
         ])
     }
 
-    /// The machine's side. It pulls with its own credentials, mirrors and signature policy.
-    package init(pulling image: String, policy: String, _ session: CommandContext)
+    /// The machine's side of a ticket; see PULL in proto/image.proto.
+    package static func answer(_ policy: String, _ image: String, _ session: CommandContext)
+        throws(CommandError) -> JSON
+    {
+        switch policy {
+        case "check":
+            let words = try run(["check", image], session).split(separator: 0x0A)
+            return JSON(["newest": .string(String(decoding: words.last ?? [], as: UTF8.self))])
+        case "config":
+            let reader = ClusterReader([.machines, .pushedImages])
+            let (view, name) = (try session.read(reader, "read the images").view, ImageName(image))
+            guard let found = view.pushedImages.find(name, in: session.namespace ?? "") else {
+                throw .failed("the cluster has no such image")
+            }
+            let config = try ImageConfigReader(view, session).config(of: found.content)
+            return JSON(["digest": name.digest.map(JSON.string) ?? .null, "config": config.json])
+        default: return try MachinePull(pulling: image, policy: policy, session).json
+        }
+    }
+
+    /// It pulls with the machine's credentials, mirrors and signature policy.
+    private init(pulling image: String, policy: String, _ session: CommandContext)
         throws(CommandError)
     {
         let found = try MachinePull.resolve(image, policy, session)
@@ -55,18 +76,23 @@ package struct MachinePull {
     private static func resolve(_ image: String, _ policy: String, _ session: CommandContext)
         throws(CommandError) -> JSON
     {
-        var output: [UInt8] = []
-        do throws(CommandError) {
-            try LocalProgram([ContainerPaths.helper, "resolve", policy, image], session).run {
-                output += $0
-            }
-        } catch {
-            throw .failed(ContainerFailure.cause(in: error.message) ?? error.message)
-        }
+        let output = try run(["resolve", policy, image], session)
         guard let json = try? JSON(parsing: output) else {
             throw .failed("cannot read the description of the image")
         }
         return json
+    }
+
+    private static func run(_ words: [String], _ session: CommandContext) throws(CommandError)
+        -> [UInt8]
+    {
+        var output: [UInt8] = []
+        do throws(CommandError) {
+            try LocalProgram([ContainerPaths.helper] + words, session).run { output += $0 }
+        } catch {
+            throw .failed(ContainerFailure.cause(in: error.message) ?? error.message)
+        }
+        return output
     }
 }
 

@@ -39,7 +39,8 @@ package struct VolumeClient {
         let owner = name.contains(":") ? String(name.prefix { $0 != ":" }) : session.namespace
         scope = try session.mayRead(SystemKeys.volumes, "read the volumes") ? nil : owner
         let reader = ClusterReader(
-            RecordKind.scheduling + [.volumes], optional: [.reboots, .pushedImages, .jobs],
+            RecordKind.scheduling + [.volumes],
+            optional: [.reboots, .pushedImages, .jobs, .projects],
             in: scope)
         (self.session, view) = (session, try session.read(reader, "read the volumes").view)
     }

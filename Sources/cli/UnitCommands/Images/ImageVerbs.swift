@@ -55,7 +55,7 @@ package struct ImagePushVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         if let pull {
-            return session.print(try MachinePull(pulling: source, policy: pull, session).json)
+            return session.print(try MachinePull.answer(pull, source, session))
         }
         let push = try ImagePush(session, in: session.namespace, collectsWhenUnused: false)
         let outcomes =

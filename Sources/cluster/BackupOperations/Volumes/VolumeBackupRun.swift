@@ -38,7 +38,7 @@ package struct VolumeBackupRun {
         }
         var keys: [[UInt8]] = []
         for group in groups {
-            keys.append(try record(group.data, view) { try $0.backUp(group, &$1) })
+            keys.append(try record(group.data, view) { try $0.backUp(group, in: view, &$1) })
         }
         if target != nil, case .success = key {
             keys.append(try record(VolumeSet(), view) { try $0.finish(&$1, isWhole: only == nil) })
@@ -102,17 +102,22 @@ package struct VolumeBackupRun {
         return upkeep.state == BackupUpkeep() ? nil : upkeep.state
     }
 
-    private mutating func backUp(_ known: VolumeGroup, _ status: inout VolumeBackup) throws {
+    private mutating func backUp(
+        _ known: VolumeGroup, in earlier: ClusterView, _ status: inout VolumeBackup
+    ) throws {
         let (place, schedule) = try open()
         let kept = try place.vault.backups(of: known.data)
         let interval = UInt64((known.backup ?? BackupPolicy()).interval.wholeSeconds)
+        let requested = known.requestedBackup(in: earlier, at: schedule.now)
         var good = kept
         if let newest = schedule.own(kept).first {
             (status.time, status.intervalSeconds) = (newest.time, interval)
-            if try isUndone(newest, of: known, in: place.vault) { good = [] }
+            if try newest.time < requested || isUndone(newest, of: known, in: place.vault) {
+                good = []
+            }
         }
         if !schedule.isDue(good, every: interval, failed: nil) { status.failure = "" }
-        let failed = status.failure.isEmpty ? nil : status.attempted
+        let failed = status.failure.isEmpty || status.attempted < requested ? nil : status.attempted
         guard isForced || schedule.isDue(good, every: interval, failed: failed) else { return }
         // The backups before this one may have taken hours.
         let view = try session.volumeView()

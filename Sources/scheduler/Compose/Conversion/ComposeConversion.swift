@@ -58,6 +58,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var remedy: String?
         /// The paths of its volumes without a name.
         package var unnamedVolumes: [String]
+        /// It has `auto_update`.
+        package var isAutoUpdated: Bool
 
         /// Such as "web@.container".
         package var fileName: String {

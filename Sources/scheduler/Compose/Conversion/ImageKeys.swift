@@ -19,10 +19,31 @@ extension ServiceConverter {
         let needsTag = [".image", ".build"].contains(where: image.hasSuffix)
         add("Container", "Image", needsTag ? ComposeImage.tagged(image) : image, origin)
         for (key, value) in resolved?.settings ?? [] { add(ServiceImage.section, key, value, node) }
+        if let place = service.options.autoUpdate { try checkAutoUpdate(of: wanted, at: place) }
         guard wanted.builder == nil else { return }
         ignore(["platform"], of: node, "each machine pulls the image for its own architecture")
         if wanted.policy == .never, !image.contains("@") {
             add("Container", "Pull", "never", origin)
+        }
+    }
+
+    private func checkAutoUpdate(of image: ComposeImage, at place: Place) throws {
+        let obstacles = [
+            (image.builder != nil, "its image is built"),
+            (image.name.contains("@"), "its image names a digest"),
+            (image.policy == .never, "its 'pull_policy' is 'never'"),
+        ]
+        if let reason = obstacles.first(where: \.0)?.1 {
+            throw fail("'auto_update' needs a tag to follow, and \(reason)", at: place)
+        }
+        let manual = project.active.filter { $0.options.autoUpdate == nil }.map(\.name)
+        for other in project.images
+        where manual.contains(other.service)
+            && ComposeImage.tagged(other.name) == ComposeImage.tagged(image.name)
+        {
+            context.messages.warn(
+                "service '\(other.service)' keeps its image when '\(service.name)' gets a new one of "
+                    + "the same tag; give it 'auto_update' too", at: place)
         }
     }
 

@@ -49,7 +49,8 @@ final class ServiceConverter {
         return ComposeConversion.Unit(
             service: service.name, name: name, text: try validated(as: name),
             dependencies: service.dependencies, externalVolumes: externalVolumes,
-            localImages: localImages, peers: peers, remedy: remedy, unnamedVolumes: unnamedVolumes)
+            localImages: localImages, peers: peers, remedy: remedy, unnamedVolumes: unnamedVolumes,
+            isAutoUpdated: service.options.autoUpdate != nil)
     }
 
     /// They come last, and so override what the other keys have set. `Update=` is merged instead.

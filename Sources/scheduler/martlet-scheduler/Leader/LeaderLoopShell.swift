@@ -22,6 +22,7 @@ final class LeaderLoopShell {
     private let log: Log
     private let onHints: (RolloutHints) -> Void
     private var http: HTTPClient?
+    private var pull: TagPull?
 
     private static let requestTimeout = Instant.Span.seconds(10)
 
@@ -65,6 +66,9 @@ final class LeaderLoopShell {
             }
         case .request(let call, let url, let body):
             request(url, body) { runner.send(.answered(call, .delivered(failure: $0))) }
+        case .pull(let call, let query):
+            pull?.close()
+            pull = TagPull(query, client, in: runner.core.view) { runner.send(.answered(call, $0)) }
         case .saveWebhook(let url): webhook.save(url, log)
         case .hints(let hints): onHints(hints)
         case .log(let line): log.write(line)
@@ -98,5 +102,6 @@ final class LeaderLoopShell {
         store.close()
         prober.close()
         http?.close()
+        pull.take()?.close()
     }
 }

@@ -53,6 +53,12 @@ final class ApplicationOperator {
             == true
     }
 
+    /// An automatic update deploys the file too, if that was deployed.
+    func adopt(_ id: UInt64, after previous: ProjectRecord?) {
+        let wasDeployed = previous?.id == deployment && previous?.phase == .deployed
+        (deployment, switched) = (wasDeployed ? id : nil, nil)
+    }
+
     func begin() {
         world.commit(trial.hosts.flatMap(\.registration))
         deployFirst()
@@ -106,7 +112,11 @@ final class ApplicationOperator {
         case .stop: perform(.stop, of: generator.pick(trial.project.servers))
         case .restart: perform(.restart, of: generator.pick(trial.project.servers))
         case .pull:
-            trial.registry.moveTag()
+            if let updates = trial.autoUpdates {
+                updates.moveTag()
+            } else {
+                trial.registry.moveTag()
+            }
             if generator.coin() { trial.registry.pull() }
         }
     }

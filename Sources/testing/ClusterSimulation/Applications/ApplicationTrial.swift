@@ -1,5 +1,6 @@
 import Base
 import ClusterModel
+import Leading
 import Simulation
 import UnitFiles
 import Wire
@@ -21,6 +22,7 @@ final class ApplicationTrial {
     private(set) lazy var registry = SimulatedRegistry(self)
     private(set) lazy var runs = SimulatedRuns(self)
     private(set) var retirements: SimulatedRetirements?
+    private(set) var autoUpdates: SimulatedAutoUpdates?
     private(set) lazy var starts = StartChecks(self)
     private(set) lazy var outcomes = OutcomeChecks(self)
     /// When the store, the leader or any machine was last out of touch.
@@ -38,6 +40,8 @@ final class ApplicationTrial {
         view.volumes = []
         hosts = world.nodes.map { ApplicationHost($0, self) }
         retirements = SimulatedRetirements(self, options)
+        project.updatesItself = world.scenario.controllers.contains(.imageUpdates)
+        if project.updatesItself { autoUpdates = SimulatedAutoUpdates(self, seed: options.seed) }
     }
 
     func makeDatabase() -> SimulatedDatabase {
@@ -49,6 +53,7 @@ final class ApplicationTrial {
 
     func begin() {
         world.note(project.text)
+        autoUpdates?.begin()
         user.begin()
         tick()
     }
@@ -90,6 +95,7 @@ final class ApplicationTrial {
         }
         runs.tick()
         retirements?.tick()
+        autoUpdates?.tick()
         starts.tick()
         outcomes.tick()
         world.after(.seconds(1)) { [unowned self] in tick() }
@@ -118,6 +124,7 @@ final class ApplicationTrial {
             view.apply(KeyValue(key: change.key, modRevision: change.revision), change.value)
         }
         starts.noteAbsences()
+        autoUpdates?.storeChanged()
         outcomes.storeChanged()
     }
 

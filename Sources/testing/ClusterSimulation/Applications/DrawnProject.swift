@@ -53,6 +53,8 @@ struct DrawnProject {
     var current: [Role: Build] = [:]
     /// These are deployed as the members of a database cluster, although they have no data here.
     var peers: [Role] = []
+    /// The database has `auto_update`.
+    var updatesItself = false
 
     init(machines: Int, sharesData: Bool, _ generator: inout SeededGenerator) {
         roles = Role.allCases.filter { $0 == .web || !generator.once(in: 5) }
@@ -103,7 +105,9 @@ struct DrawnProject {
         let check = "healthcheck: {test: check, interval: 5s}"
         let order = { (order: String) in "deploy: {update_config: {order: \(order)}}" }
         switch role {
-        case .db: return ["volumes: ['data:/data']", "expose: [5432]", check]
+        case .db:
+            return ["volumes: ['data:/data']", "expose: [5432]", check]
+                + (updatesItself ? ["x-martlet: {auto_update: true}"] : [])
         case .cache: return ["expose: [6379]"] + (cacheStartsFirst ? [order("start-first")] : [])
         case .clock: return [order("stop-first"), "x-martlet: {exclusive: \(isClockExclusive)}"]
         case .migrate: return [dependencies([.db])]
@@ -160,6 +164,7 @@ struct DrawnProject {
             if members.contains(unit.service) {
                 service.peers = members.filter { $0 != unit.service }
             }
+            service.isAutoUpdated = unit.isAutoUpdated
             return service
         }
         return DeploymentRequest(Self.name, services)

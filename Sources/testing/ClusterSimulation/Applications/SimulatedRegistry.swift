@@ -5,7 +5,8 @@ import Records
 import UnitFiles
 import Wire
 
-/// The tag of the database's image, which moves. Only a pull may give the database another digest.
+/// The tag of the database's image, which moves. Only a pull may give the database another digest: the
+/// user's, or that of `SimulatedAutoUpdates`.
 final class SimulatedRegistry {
     private unowned let trial: ApplicationTrial
     private var tagged: Build?
@@ -19,7 +20,18 @@ final class SimulatedRegistry {
 
     init(_ trial: ApplicationTrial) { self.trial = trial }
 
-    func moveTag() { tagged = trial.project.makeBuild(.db) ?? tagged }
+    func moveTag(defect: Defect? = nil) {
+        tagged = trial.project.makeBuild(.db, defect: defect) ?? tagged
+    }
+
+    /// A machine's pull for the leader.
+    func keepTagged() -> Build? {
+        if let tagged { keep(tagged) }
+        return tagged
+    }
+
+    /// An automatic update takes the place of an earlier pull.
+    func didDeploy(_ build: Build) { (awaited, trial.project.current[.db]) = (nil, build) }
 
     /// `martlet compose pull`.
     func pull() {
