@@ -202,7 +202,7 @@ let package = Package(
             "cluster/Patches", ["ClusterModel", "ImageCatalog", "ReleaseBundle", "Wire", "Base"]),
         library("cluster/PatchKey", ["ReleaseBundle", "TLS", "Wire"]),
         library("cluster/Volumes", ["UnitFiles", "Wire", "Base"]),
-        library("cluster/Timeline", ["ClusterModel", "Volumes", "Wire", "Base"]),
+        library("cluster/Timeline", ["ClusterModel", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/Diagnostics",
             [
@@ -250,7 +250,7 @@ let package = Package(
         library(
             "cluster/Projects",
             [
-                "Readiness", "ImageCatalog", "Containers", "IngressModel",
+                "Readiness", "ImageCatalog", "Containers", "IngressModel", "VolumeControl",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
                 "Wire", "Base",
             ]),
@@ -699,6 +699,7 @@ let package = Package(
             [
                 "Projects", "Plans", "Records", "ClusterModel", "UnitFiles", "Volumes", "Wire",
                 "Base", "ImageCatalog", "IngressModel", "NetworkModel", "ActiveRollouts",
+                "Problems", "VolumeControl",
             ]),
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),
