@@ -1,7 +1,5 @@
 """`martlet compose up` knows the images that it deploys, and the cluster keeps them."""
 
-import base64
-import itertools
 import json
 import shutil
 
@@ -12,7 +10,6 @@ from nodes import rig_folder
 from releases import FOLDER, martlet, problem_kinds, query
 
 SERVE = ["sh", "-c", "trap exit TERM; httpd -p 3000 -h /app; sleep 999 & wait"]
-GENERATIONS = itertools.count(1)
 
 
 def cleanup():
@@ -114,9 +111,7 @@ def test_a_database_keeps_its_digest_while_its_project_is_down():
 
 def open_window():
     """Each change of the window also makes the cluster check its tags."""
-    settings = b"\x12\x0900:00 24h\x38" + bytes([next(GENERATIONS)])
-    parts = [base64.b64encode(part).decode() for part in (b"\0updates/patching", settings)]
-    martlet("store", "put", "--base64", *parts)
+    martlet("update", "patches", "off", "--window", "00:00 24h")
 
 
 def await_warning(kind, words):

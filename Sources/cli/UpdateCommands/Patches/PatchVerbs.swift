@@ -126,6 +126,7 @@ package struct PatchOffVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         var change = PatchChange()
         (change.isOn, change.windows) = (false, window.isEmpty ? nil : window)
+        change.checks = !window.isEmpty
         try CommandError.mapping(change.validate())
         let view = try PatchSetup(session).commit(change, "turn patches off")
         session.print(
