@@ -218,7 +218,7 @@ private func command(_ line: String) throws -> any ParsableCommand.Type {
 
     @Test(arguments: [
         ("roll", "words rollout"), ("help o", "words options"), ("help volume mo", "words move"),
-        ("update pa", "words"), ("store user li", "words list"), ("nonsense ", "words"),
+        ("update pa", "words patches"), ("store user li", "words list"), ("nonsense ", "words"),
         ("--host a:1 store lease ke", "words keep-alive"), ("ps --js", "words --json"),
         ("compose -f 'a b.yaml' -p shop u", "words up"), ("store range --from", "words --from-key"),
         ("compose ls --format j", "words json"), ("secret put a ", "files"),

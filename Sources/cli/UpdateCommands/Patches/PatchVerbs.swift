@@ -33,7 +33,7 @@ extension PatchStatus {
 
 package struct PatchStatusVerb: Verb {
     package static let examples = [
-        Example("Show which packages wait for the window", "martlet update patches")
+        Example("Show which packages wait for the window", "martlet update patches status")
     ]
     package static var configuration: CommandConfiguration {
         entry("status", "Show the last check, and each package that the next release changes.")
