@@ -1,3 +1,4 @@
+import Base
 import ClusterModel
 import Patches
 import Problems
@@ -114,6 +115,8 @@ import Wire
                 cluster.problems.map(\.cause) == [
                     "cannot build patches on '\(machine)': \(failure)"
                 ])
+            let due = UTC.text(seconds: cluster.time + minutes * 60)
+            #expect(cluster.status.lines.last?.hasPrefix("next try: by \(due)") == true)
             cluster.time += minutes * 60 - 1
             #expect(!cluster.isDue)
             cluster.time += 1

@@ -150,9 +150,7 @@ package struct PatchPlan {
         }
         let end = max(run.started, run.ended)
         guard run.failures == 0 else {
-            let doublings = needsBundle ? 0 : min(run.failures - 1, 16)
-            let pause = min(PatchLimits.firstBackoff << doublings, interval)
-            return hasPassed(pause, since: end, at: time)
+            return hasPassed(min(pause(after: run), interval), since: end, at: time)
         }
         if hasPassed(interval, since: end, at: time) { return true }
         guard hasPassed(PatchLimits.spacing, since: end, at: time), busyRollout == nil else {
@@ -160,6 +158,12 @@ package struct PatchPlan {
         }
         return record.checkedVersion != current || needsBundle
             || jobMachine.flatMap { view.updateRecords[$0] }.map(distrustsKey) == true
+    }
+
+    /// The seconds from a run that has failed to the next. A new machine does not wait for long.
+    func pause(after run: PatchRun) -> UInt64 {
+        let doublings = needsBundle ? 0 : min(run.failures - 1, 16)
+        return min(PatchLimits.firstBackoff << doublings, PatchLimits.day)
     }
 
     /// A time that a wrong clock has put far ahead holds nothing up.

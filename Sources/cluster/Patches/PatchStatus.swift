@@ -79,12 +79,18 @@ package struct PatchStatus {
         return "\(UTC.text(seconds: max(run.started, run.ended))) on '\(run.machine)': \(text)"
     }
 
+    private var retry: String? {
+        guard let run = record.run, failure != nil, plan.settings.on else { return nil }
+        let due = max(run.started, run.ended) &+ plan.pause(after: run)
+        return "by \(UTC.text(seconds: due)), or now with 'martlet update patches check'"
+    }
+
     /// Each has a label and a text. There is none without a machine that runs the image.
     package var rows: [(label: String, text: String)] {
         guard !view.updateRecords.isEmpty else { return [] }
         let all = [
             ("patches", state), ("packages", oldest.flatMap { Self.age(of: $0, at: time) }),
-            ("next release", next), ("last check", last),
+            ("next release", next), ("last check", last), ("next try", retry),
         ]
         return all.compactMap { label, text in text.map { (label, $0) } }
     }

@@ -41,8 +41,9 @@ package struct PatchSetup {
         let file = path ?? kit
         let builders = try file.map(Self.describe).map { [$0] } ?? view.patches.settings.builders
         if let obstacle = PatchChange.obstacle(to: builders, in: view) {
+            let what = path.map { "use '\($0)', which is for version \(builders[0].version)" }
             throw .failed(
-                "cannot turn patches on: \(obstacle.printable). "
+                "cannot \(what ?? "turn patches on"): \(obstacle.printable). "
                     + (view.machines(where: \.buildsPatches).isEmpty
                         ? "See 'martlet update status --all'"
                         : "Run 'martlet update patches on' with the CLI of that release's kit, or name its martlet-VERSION\(Self.suffix) with --builder")

@@ -66,7 +66,7 @@ package struct PatchOnVerb: Verb {
             more: """
                 Each day a member then compares the cluster's release with Debian's archive. If a \
                 package has changed, it builds the next release, which is rolled out in the window. \
-                The first check begins at once.
+                A check begins at once.
                 """)
     }
 
@@ -105,7 +105,7 @@ package struct PatchOnVerb: Verb {
         session.print(
             PatchStatus(view).json,
             or: PatchSetup.notice(view.patches)
-                + "\nThe first check has begun. See 'martlet update patches'.")
+                + "\nA check has begun. See 'martlet update patches'.")
     }
 }
 
