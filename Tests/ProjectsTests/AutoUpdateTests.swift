@@ -179,6 +179,25 @@ import Wire
         #expect(running("web") == 4 && warnings.isEmpty)
     }
 
+    @Test mutating func aPushedImageThatWasRolledBackNeedsAPull() throws {
+        try cluster.deploy([service("web")])
+        let blob = ImageBlob(sha256: Array(repeating: 2, count: 32), size: 1)
+        let (image, records) = (
+            PushedImage(platforms: [.init(manifest: blob)]), cluster.view.pushedImages
+        )
+        let push = try PushPlan(image, upload: "u", beside: records).commit(
+            as: [ImageName("web:1")], in: "shop", isBuild: false, beside: records, seconds: 1)
+        cluster.transact(TxnRequest(success: push.success))
+        cluster.put(
+            BlobHolder("m1", isWorker: false).key, BlobInventory(blobs: blob.sha256).encoded)
+        cluster.brokenImages = [Self.digest(2)]
+        lead()
+        #expect(running("web") == 1 && warnings.count == 1)
+        let own = ProjectImages.Source.deployed(try #require(images.image(of: "web")))
+        #expect(images.source(of: "web", "web:1", .missing, at: cluster.now) == own)
+        #expect(images.source(of: "web", "web:1", .always, at: cluster.now) != own)
+    }
+
     @Test mutating func anUpdateThatBreaksAnUnrelatedServiceIsNotRepeated() throws {
         try cluster.deploy([service("cache"), service("web", isAutomatic: false)])
         registry = ["cache:1": 2]

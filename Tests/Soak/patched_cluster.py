@@ -4,14 +4,15 @@ import sys
 
 import acme
 import patching
+import ssh_hosts
 from application import SOURCE, Ledger, machines, surviving
 from application_faults import boot_ids
 from compose_site import DEPLOYED, DOMAIN, SHOP
 from data_faults import add_standby
-from image_nodes import add, main, rig, until
+from image_nodes import add, main, rig
 from nodes import rig_folder
 from releases import FOLDER, history, martlet
-from unattended import PATIENCE, versions
+from unattended import versions
 from volume_copies import next_standby
 
 PAGES = Ledger(rig_folder() / "pages.jsonl")
@@ -60,8 +61,10 @@ def test_after_a_rotation_of_the_ca_a_machine_that_joins_catches_up_outside_the_
     """No cache has a bundle that it could trust, so the job packs the running release for it."""
     martlet("update", "patches", "on", "--window", patching.closed_window())
     martlet("cluster", "rotate-ca", FOLDER / "cluster", "--yes")
-    add("n5", (FOLDER / "cluster" / "worker.yaml").read_text())
-    until("it has the cluster's version", lambda: versions().get("n5") == "1-0.3", PATIENCE, pause=3)
+    ssh_hosts.prepare_ssh()
+    add("n5", ssh_hosts.own_config())
+    ssh_hosts.operator("machine", "add", "core@10.99.0.5", "--config", FOLDER / "cluster/config", "--yes")
+    assert versions()["n5"] == "1-0.3"
 
 
 main(__doc__, globals(), setup)

@@ -10,7 +10,7 @@ from compose_site import DEPLOYED, PROJECT, SHOP
 from image_nodes import main, rig, until
 from manual_pages import Pending
 from patching import archive, await_run, await_warning
-from releases import FOLDER, bundle, martlet, problem_kinds, sh
+from releases import FOLDER, MARTLET, bundle, martlet, problem_kinds, sh
 from unattended import PATIENCE, await_rollout, versions
 
 WORK = "/var/lib/martlet/patch"
@@ -24,6 +24,8 @@ def step(name):
 def setup():
     SHOP.boot(patching.SETTINGS, members=1, workers=0)
     SHOP.deploy()
+    os.environ["PATH"] = f"{os.path.dirname(MARTLET)}:{os.environ['PATH']}"
+    os.environ["MARTLET_CONFIG"] = f"{FOLDER}/cluster/config"
     assert "in the window 00:00 24h UTC" in patching.turn_on().stdout
     await_run("no package has changed")
 

@@ -20,7 +20,7 @@ import Wire
             var policy = UpdatePolicy()
             configure(&policy)
             agent = UpdateAgent(
-                policy, journal: UpdateJournal(floor: isNew ? "" : "1"), isInterrupted: false,
+                policy, journal: UpdateJournal(floor: "1", joined: 1), isInterrupted: false,
                 seed: 1,
                 at: .zero)
             var cluster = ClusterView()
@@ -29,6 +29,7 @@ import Wire
                 buildsPatches: true)
             cluster.patches.settings = PatchSettings(
                 on: true, builders: [ReleaseBuilder(version: "1")])
+            cluster.updateRecords["w1"] = isNew ? nil : UpdateRecord(version: "1")
             cluster.patches.record.release = PatchRelease(version: "1-0.1", content: "c")
             (view.cluster, view.isWorker, view.keys) = (cluster, true, ["owner", "cluster"])
         }
@@ -71,6 +72,7 @@ import Wire
     {
         var machine = Harness(isNew: isNew)
         machine.view.cluster?.updateRecords["m1"]?.version = "1-0.1"
+        machine.view.cluster?.updateRecords["m1"]?.updated = machine.view.time - 60
         try machine.download()
         #expect(machine.record.offer?.version == "1-0.1" && machine.record.outsideWindow != isNew)
         machine.view.time += 3_600

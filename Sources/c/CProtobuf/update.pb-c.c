@@ -4061,12 +4061,12 @@ static const ProtobufCFieldDescriptor martlet__update__update_journal__field_des
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
-    "installed",
+    "joined",
     14,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_UINT64,
     0,   /* quantifier_offset */
-    offsetof(Martlet__Update__UpdateJournal, installed),
+    offsetof(Martlet__Update__UpdateJournal, joined),
     NULL,
     NULL,
     0,             /* flags */
@@ -4081,7 +4081,7 @@ static const unsigned martlet__update__update_journal__field_indices_by_name[] =
   11,   /* field[11] = follows_rollback */
   7,   /* field[7] = history */
   3,   /* field[3] = hold */
-  13,   /* field[13] = installed */
+  13,   /* field[13] = joined */
   12,   /* field[12] = offer */
   0,   /* field[0] = pending */
   4,   /* field[4] = reboot_request */

@@ -66,6 +66,11 @@ struct ImageResolver {
 
     private func source(of image: ComposeImage, built: String?) -> ProjectImages.Source {
         let own = image.builder == nil ? policy ?? image.policy : .missing
+        if let rejected = images.rejectedPush(for: image.service, image.name, own) {
+            session.note(
+                "'\(image.service)' keeps its image, because \(ServiceImage.shortened(rejected)) was "
+                    + "rolled back. To try that again, run 'martlet compose up --pull always'")
+        }
         return built.flatMap { images.source(ofBuilt: image.name, $0) }
             ?? images.source(of: image.service, image.name, own, at: Loop.wallClock)
     }

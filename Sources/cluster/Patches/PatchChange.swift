@@ -63,7 +63,9 @@ package struct PatchChange: Sendable {
         var next = view.patches.settings
         if let isOn, exchange(&next.on, with: isOn) != isOn { next.since = time }
         next.windows = windows ?? next.windows
-        if let mirror { (next.mirror, next.securityMirror, next.archiveKey) = (mirror, "", []) }
+        if let mirror, mirror != next.mirror {
+            (next.mirror, next.securityMirror, next.archiveKey) = (mirror, "", [])
+        }
         next.securityMirror = securityMirror ?? next.securityMirror
         next.archiveKey = archiveKey ?? next.archiveKey
         if let builder {

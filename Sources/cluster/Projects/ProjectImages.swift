@@ -59,6 +59,26 @@ package struct ProjectImages {
     package func source(of service: String, _ name: String, _ policy: PullPolicy, at now: Instant)
         -> Source
     {
+        guard rejectedPush(for: service, name, policy) != nil, let own = image(of: service) else {
+            return latestSource(of: service, name, policy, at: now)
+        }
+        return .deployed(own)
+    }
+
+    /// The image that was pushed to the tag and then rolled back. Like one from a registry, it is
+    /// tried again only after a pull.
+    package func rejectedPush(for service: String, _ name: String, _ policy: PullPolicy) -> String?
+    {
+        guard policy != .always, image(of: service)?.name == name, let tag = tag(of: service),
+            tag.isAutomatic, let digest = ImageName(tag.rejected).digest,
+            records.find(ImageName(name), in: project)?.content.root.digest == digest
+        else { return nil }
+        return tag.rejected
+    }
+
+    private func latestSource(
+        of service: String, _ name: String, _ policy: PullPolicy, at now: Instant
+    ) -> Source {
         let wanted = ImageName(name)
         if wanted.digest == nil, let image = records.find(wanted, in: project),
             records.hasCopy(of: image.content)
@@ -164,7 +184,7 @@ package struct ProjectImages {
     package func next(for service: String) -> String? {
         guard let own = image(of: service) else { return nil }
         let reference =
-            switch source(of: service, own.name ?? "", .missing, at: .zero) {
+            switch latestSource(of: service, own.name ?? "", .missing, at: .zero) {
             case .deployed(let image): image.reference
             case .cluster(let reference, _): reference
             case .machine(let pull, _): pull.reference
@@ -183,6 +203,11 @@ package struct ProjectImages {
         let text: String
         if !tag.rejected.isEmpty {
             text = "the image \(tag.rejected) of '\(service)' was rolled back: \(tag.rejection)"
+        } else if tag.isDeployable, tag.backupFailure.isEmpty, tag.backupRequested != 0,
+            tag.backedUp == 0
+        {
+            text =
+                "'\(service)' gets \(tag.newest) after a backup of its volumes, which begins within about five minutes"
         } else if tag.isDeployable, tag.backupFailure.isEmpty {
             // A role that is limited to the project cannot read the window.
             let window = view.patches == PatchState() ? "" : " (\(view.patches.windowText))"

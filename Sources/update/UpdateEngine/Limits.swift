@@ -23,6 +23,8 @@ enum Limits {
     static let diagnosis = (shortest: Instant.Span.seconds(15), longest: Instant.Span.seconds(60))
     /// Between two starts of the job that builds patches, whose record may not show the first yet.
     static let patchJobRetry = Instant.Span.seconds(10)
+    /// Seconds by which the journal's time of the join may be early.
+    static let joinPrecision: UInt64 = 10
     /// A maintenance window is noticed this late at most.
     static let idlePoll = Instant.Span.seconds(30)
     /// Seconds that the clock may be before the image's build time without an alarm.

@@ -185,7 +185,7 @@ struct  Martlet__Patch__PatchRecord
    */
   Martlet__Patch__PatchRelease *release;
   /*
-   * The archive no longer has the packages of `release`.
+   * The archive has taken a package of `release` back.
    */
   protobuf_c_boolean withdrawn;
   /*

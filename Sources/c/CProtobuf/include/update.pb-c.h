@@ -938,9 +938,9 @@ struct  Martlet__Update__UpdateJournal
    */
   Martlet__Update__UpdateOffer *offer;
   /*
-   * When the daemon first ran on this disk, in seconds since 1970; 0 if that is unknown.
+   * When the machine joined its present cluster, in seconds since 1970; 0 if that is unknown.
    */
-  uint64_t installed;
+  uint64_t joined;
 };
 #define MARTLET__UPDATE__UPDATE_JOURNAL__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_journal__descriptor) \

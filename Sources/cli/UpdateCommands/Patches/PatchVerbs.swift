@@ -155,7 +155,7 @@ package struct PatchCheckVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         var change = PatchChange()
         change.checks = true
-        let asked = try PatchSetup(session).commit(change, "ask for a check")
+        let asked = try PatchSetup(session).commit(change, "check for updates")
         guard asked.patches.settings.on else {
             return session.print(
                 PatchStatus(asked).json,

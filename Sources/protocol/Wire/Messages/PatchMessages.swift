@@ -340,7 +340,7 @@ package struct PatchRecord: WireMessage {
     package var securitySince: UInt64
     /// The last release that was built. Machines take it unless it is `withdrawn`.
     package var release: PatchRelease?
-    /// The archive no longer has the packages of `release`.
+    /// The archive has taken a package of `release` back.
     package var withdrawn: Bool
     /// The one before it, whose rollout may be the last.
     package var previous: PatchRelease?

@@ -1932,8 +1932,8 @@ package struct UpdateJournal: WireMessage {
     package var followsRollback: Bool
     /// It is kept until the source withdraws it, or its rollout has ended.
     package var offer: UpdateOffer?
-    /// When the daemon first ran on this disk, in seconds since 1970; 0 if that is unknown.
-    package var installed: UInt64
+    /// When the machine joined its present cluster, in seconds since 1970; 0 if that is unknown.
+    package var joined: UInt64
 
     package init() { self.init(pending: nil) }
 
@@ -1951,7 +1951,7 @@ package struct UpdateJournal: WireMessage {
         releases: [KnownRelease] = [],
         followsRollback: Bool = false,
         offer: UpdateOffer? = nil,
-        installed: UInt64 = 0
+        joined: UInt64 = 0
     ) {
         self.pending = pending
         self.floor = floor
@@ -1966,7 +1966,7 @@ package struct UpdateJournal: WireMessage {
         self.releases = releases
         self.followsRollback = followsRollback
         self.offer = offer
-        self.installed = installed
+        self.joined = joined
     }
 }
 
@@ -2001,7 +2001,7 @@ extension UpdateJournal: @unsafe Packed {
         releases = unsafe Array(unpacking: raw.releases, raw.n_releases)
         followsRollback = unsafe raw.follows_rollback != 0
         offer = unsafe UpdateOffer?(unpacking: raw.offer)
-        installed = unsafe raw.installed
+        joined = unsafe raw.joined
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateJournal, _ arena: MessageArena) {
@@ -2022,6 +2022,6 @@ extension UpdateJournal: @unsafe Packed {
         unsafe raw.releases = arena.copy(releases)
         unsafe raw.follows_rollback = followsRollback ? 1 : 0
         unsafe raw.offer = arena.copy(offer)
-        unsafe raw.installed = installed
+        unsafe raw.joined = joined
     }
 }

@@ -12,6 +12,7 @@ extension UpdateAgent {
     /// Takes the place of a check. After a failure it waits as long as a check would.
     mutating func followPatches(_ view: MachineView) {
         guard takesPatches, let cluster = view.cluster else { return }
+        noteJoin(cluster, view)
         let plan = PatchPlan(cluster)
         followsPatches = plan.serves(
             UpdateRecord(takesPatches: true, genericKernel: view.hasGenericKernel))
@@ -32,8 +33,15 @@ extension UpdateAgent {
         dropWithdrawnOffer(view)
     }
 
+    /// The journal may be older: a machine without a cloud-config is a cluster of one until it is added.
+    private mutating func noteJoin(_ cluster: ClusterView, _ view: MachineView) {
+        guard cluster.updateRecords[view.name] == nil else { return }
+        // The first record waits for the machine's registration, and each change is a write to the disk.
+        if view.time &- journal.joined >= Limits.joinPrecision { journal.joined = view.time }
+    }
+
     private func isNew(at time: UInt64) -> Bool {
-        journal.installed != 0 && time < journal.installed + PatchLimits.newMachine
+        journal.joined != 0 && time < journal.joined + PatchLimits.newMachine
     }
 
     /// An operator's rollout does not wait for the cluster's window.
@@ -49,7 +57,7 @@ extension UpdateAgent {
         let version = cluster.activeRollout?.version ?? journal.offer?.version
         return isNew(at: cluster.activeRollout?.since ?? view.time)
             && cluster.updateRecords.values.contains {
-                $0.version == version && $0.confirmed && $0.updated < journal.installed
+                $0.version == version && $0.confirmed && $0.updated < journal.joined
             }
     }
 

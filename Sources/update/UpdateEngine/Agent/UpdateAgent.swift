@@ -104,7 +104,6 @@ package struct UpdateAgent: Sendable {
     package mutating func next(_ view: MachineView) -> Action? {
         guard !isRebooting else { return nil }
         defer { (survey, isHealthy) = (nil, false) }
-        if journal.floor.isEmpty, journal.installed == 0 { journal.installed = view.time }
         settle(view)
         followPatches(view)
         checkForAutomaticRollout(view)
