@@ -54,7 +54,7 @@ package struct DeploymentRequest {
         services.removeAll { !kept.contains($0.name) }
     }
 
-    /// What is known about a tag is dropped when `auto_update` changes, so that it is checked anew.
+    /// What is known about a tag is dropped when `auto_update` changes, so that it is checked again.
     func tags(after earlier: [FollowedTag]) -> [FollowedTag] {
         let kept = earlier.filter { tag in
             services.allSatisfy { $0.name != tag.service || $0.isAutoUpdated == tag.isAutomatic }

@@ -29,7 +29,7 @@ enum Limits {
     static let (tagCheck, tagRetry): (UInt64, UInt64) = (86_400, 3_600)
     /// Characters of each reason in a `FollowedTag`.
     static let tagReason = 400
-    /// Seconds after which a requested backup is overdue, and after which it is requested anew.
+    /// Seconds after which a requested backup is overdue, and after which it is requested again.
     static let (backupWait, backupRequest): (UInt64, UInt64) = (4 * 3_600, 86_400)
     /// Seconds for which a complete backup serves an update that something else holds up.
     static let backupAge: UInt64 = 900
