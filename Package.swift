@@ -547,7 +547,7 @@ let package = Package(
         library(
             "cli/UpdateCommands",
             [
-                "Patches", "PatchKey", "BootSlots", "ImageCatalog", "TLS",
+                "Patches", "PatchKey", "BootSlots", "ImageCatalog", "Join", "TLS",
                 "RolloutEngine", "UserOperations", "UpdateOperations", "ClusterOperations",
                 "ClusterModel", "ClusterQueries", "CommandBase", "Daemon", "Omaha", "OmahaServer",
                 "Records", "ReleaseBundle", "UnitFiles", "Client", "EventLoop", "Wire", "Base",

@@ -73,17 +73,18 @@ struct BuilderContainer {
         try Descriptor.makeFolder(Self.folder)
         if case .check = task { return try requireSpace(0) }
         try requireSpace(PatchJobLimits.disk.build)
+        guard let free = Self.availableMemory, free < PatchJobLimits.memory else { return }
+        throw .failed(
+            "a build needs \(Self.size(PatchJobLimits.memory)) of memory, and \(Self.size(free)) are available"
+        )
+    }
+
+    /// In bytes; nil if the kernel does not say.
+    private static var availableMemory: UInt64? {
         let facts = (try? SmallFile.read("/proc/meminfo", limit: PatchJobLimits.file)) ?? []
         let words = String(decoding: facts, as: UTF8.self).split(whereSeparator: \.isWhitespace)
-        if let free = words.drop(while: { $0 != "MemAvailable:" }).dropFirst().first.flatMap({
-            UInt64($0)
-        }),
-            free << 10 < PatchJobLimits.memory
-        {
-            throw .failed(
-                "a build needs \(Self.size(PatchJobLimits.memory)) of memory, and \(Self.size(free << 10)) are available"
-            )
-        }
+        let kibibytes = words.drop { $0 != "MemAvailable:" }.dropFirst().first
+        return kibibytes.flatMap { UInt64($0) }.map { $0 << 10 }
     }
 
     func removeFiles() {

@@ -5,6 +5,7 @@ internal import ClusterQueries
 internal import CommandBase
 internal import Daemon
 internal import EventLoop
+internal import Join
 internal import PatchKey
 internal import Patches
 internal import ReleaseBundle
@@ -105,12 +106,9 @@ final class PatchRunner {
             try Descriptor.readAll(path: authorityFiles + ".key"),
             try Certificate.read(path: authorityFiles + ".crt")
         )
-        for certificate in all {
-            if let issuer = try? Issuer(certificate: certificate, key: PrivateKey(pem: key.span)) {
-                return PatchKey(issuer)
-            }
-        }
-        throw .failed("\(authorityFiles).key is not the key of the cluster's CA")
+        guard !all.isEmpty, let issuer = try? Issuer(among: all, key: PrivateKey(pem: key.span))
+        else { throw .failed("\(authorityFiles).key is not the key of the cluster's CA") }
+        return PatchKey(issuer)
     }
 
     /// Stores the record, and what the job does next. Nil ends the job.
