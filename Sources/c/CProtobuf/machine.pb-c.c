@@ -52,6 +52,96 @@ void   martlet__machine__call_ticket__free_unpacked
   assert(message->base.descriptor == &martlet__machine__call_ticket__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__machine__journal_request__init
+                     (Martlet__Machine__JournalRequest         *message)
+{
+  static const Martlet__Machine__JournalRequest init_value = MARTLET__MACHINE__JOURNAL_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__journal_request__get_packed_size
+                     (const Martlet__Machine__JournalRequest *message)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__journal_request__pack
+                     (const Martlet__Machine__JournalRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__journal_request__pack_to_buffer
+                     (const Martlet__Machine__JournalRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__JournalRequest *
+       martlet__machine__journal_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__JournalRequest *)
+     protobuf_c_message_unpack (&martlet__machine__journal_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__journal_request__free_unpacked
+                     (Martlet__Machine__JournalRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__journal_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__journal_entry__init
+                     (Martlet__Machine__JournalEntry         *message)
+{
+  static const Martlet__Machine__JournalEntry init_value = MARTLET__MACHINE__JOURNAL_ENTRY__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__journal_entry__get_packed_size
+                     (const Martlet__Machine__JournalEntry *message)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_entry__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__journal_entry__pack
+                     (const Martlet__Machine__JournalEntry *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_entry__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__journal_entry__pack_to_buffer
+                     (const Martlet__Machine__JournalEntry *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__journal_entry__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__JournalEntry *
+       martlet__machine__journal_entry__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__JournalEntry *)
+     protobuf_c_message_unpack (&martlet__machine__journal_entry__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__journal_entry__free_unpacked
+                     (Martlet__Machine__JournalEntry *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__journal_entry__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__machine__window__init
                      (Martlet__Machine__Window         *message)
 {
@@ -365,6 +455,141 @@ void   martlet__machine__machine_status_request__free_unpacked
   if(!message)
     return;
   assert(message->base.descriptor == &martlet__machine__machine_status_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__usage_request__init
+                     (Martlet__Machine__UsageRequest         *message)
+{
+  static const Martlet__Machine__UsageRequest init_value = MARTLET__MACHINE__USAGE_REQUEST__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__usage_request__get_packed_size
+                     (const Martlet__Machine__UsageRequest *message)
+{
+  assert(message->base.descriptor == &martlet__machine__usage_request__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__usage_request__pack
+                     (const Martlet__Machine__UsageRequest *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__usage_request__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__usage_request__pack_to_buffer
+                     (const Martlet__Machine__UsageRequest *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__usage_request__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__UsageRequest *
+       martlet__machine__usage_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__UsageRequest *)
+     protobuf_c_message_unpack (&martlet__machine__usage_request__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__usage_request__free_unpacked
+                     (Martlet__Machine__UsageRequest *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__usage_request__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__unit_usage__init
+                     (Martlet__Machine__UnitUsage         *message)
+{
+  static const Martlet__Machine__UnitUsage init_value = MARTLET__MACHINE__UNIT_USAGE__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__unit_usage__get_packed_size
+                     (const Martlet__Machine__UnitUsage *message)
+{
+  assert(message->base.descriptor == &martlet__machine__unit_usage__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__unit_usage__pack
+                     (const Martlet__Machine__UnitUsage *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__unit_usage__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__unit_usage__pack_to_buffer
+                     (const Martlet__Machine__UnitUsage *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__unit_usage__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__UnitUsage *
+       martlet__machine__unit_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__UnitUsage *)
+     protobuf_c_message_unpack (&martlet__machine__unit_usage__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__unit_usage__free_unpacked
+                     (Martlet__Machine__UnitUsage *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__unit_usage__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__machine_usage__init
+                     (Martlet__Machine__MachineUsage         *message)
+{
+  static const Martlet__Machine__MachineUsage init_value = MARTLET__MACHINE__MACHINE_USAGE__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__machine_usage__get_packed_size
+                     (const Martlet__Machine__MachineUsage *message)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_usage__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__machine_usage__pack
+                     (const Martlet__Machine__MachineUsage *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_usage__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__machine_usage__pack_to_buffer
+                     (const Martlet__Machine__MachineUsage *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_usage__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__MachineUsage *
+       martlet__machine__machine_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__MachineUsage *)
+     protobuf_c_message_unpack (&martlet__machine__machine_usage__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__machine_usage__free_unpacked
+                     (Martlet__Machine__MachineUsage *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__machine_usage__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
 void   martlet__machine__machine_status_response__init
@@ -682,7 +907,7 @@ void   martlet__machine__machine_tunnel_request__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[11] =
 {
   {
     "secret",
@@ -804,12 +1029,25 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "journal",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__CallTicket, journal),
+    &martlet__machine__journal_request__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
   1,   /* field[1] = arguments */
   8,   /* field[8] = directory */
   9,   /* field[9] = environment */
   4,   /* field[4] = follow */
+  10,   /* field[10] = journal */
   6,   /* field[6] = json */
   3,   /* field[3] = lines */
   0,   /* field[0] = secret */
@@ -820,7 +1058,7 @@ static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__machine__call_ticket__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
 {
@@ -830,11 +1068,230 @@ const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
   "Martlet__Machine__CallTicket",
   "martlet.machine",
   sizeof(Martlet__Machine__CallTicket),
-  10,
+  11,
   martlet__machine__call_ticket__field_descriptors,
   martlet__machine__call_ticket__field_indices_by_name,
   1,  martlet__machine__call_ticket__number_ranges,
   (ProtobufCMessageInit) martlet__machine__call_ticket__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__journal_request__field_descriptors[5] =
+{
+  {
+    "services",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Machine__JournalRequest, n_services),
+    offsetof(Martlet__Machine__JournalRequest, services),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "until_us",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalRequest, until_us),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pattern",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalRequest, pattern),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "with_system",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalRequest, with_system),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "after_cursor",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalRequest, after_cursor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__journal_request__field_indices_by_name[] = {
+  4,   /* field[4] = after_cursor */
+  2,   /* field[2] = pattern */
+  0,   /* field[0] = services */
+  1,   /* field[1] = until_us */
+  3,   /* field[3] = with_system */
+};
+static const ProtobufCIntRange martlet__machine__journal_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__machine__journal_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.JournalRequest",
+  "JournalRequest",
+  "Martlet__Machine__JournalRequest",
+  "martlet.machine",
+  sizeof(Martlet__Machine__JournalRequest),
+  5,
+  martlet__machine__journal_request__field_descriptors,
+  martlet__machine__journal_request__field_indices_by_name,
+  1,  martlet__machine__journal_request__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__journal_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__journal_entry__field_descriptors[8] =
+{
+  {
+    "unit",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "time_us",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, time_us),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "origin",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, origin),
+    &martlet__machine__journal_origin__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "process",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, process),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "json",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, json),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cursor",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, cursor),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_units",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalEntry, has_units),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__journal_entry__field_indices_by_name[] = {
+  6,   /* field[6] = cursor */
+  7,   /* field[7] = has_units */
+  5,   /* field[5] = json */
+  3,   /* field[3] = message */
+  2,   /* field[2] = origin */
+  4,   /* field[4] = process */
+  1,   /* field[1] = time_us */
+  0,   /* field[0] = unit */
+};
+static const ProtobufCIntRange martlet__machine__journal_entry__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 8 }
+};
+const ProtobufCMessageDescriptor martlet__machine__journal_entry__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.JournalEntry",
+  "JournalEntry",
+  "Martlet__Machine__JournalEntry",
+  "martlet.machine",
+  sizeof(Martlet__Machine__JournalEntry),
+  8,
+  martlet__machine__journal_entry__field_descriptors,
+  martlet__machine__journal_entry__field_indices_by_name,
+  1,  martlet__machine__journal_entry__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__journal_entry__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__machine__window__field_descriptors[2] =
@@ -1149,9 +1606,29 @@ const ProtobufCMessageDescriptor martlet__machine__machine_input_response__descr
   (ProtobufCMessageInit) martlet__machine__machine_input_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-#define martlet__machine__machine_status_request__field_descriptors NULL
-#define martlet__machine__machine_status_request__field_indices_by_name NULL
-#define martlet__machine__machine_status_request__number_ranges NULL
+static const ProtobufCFieldDescriptor martlet__machine__machine_status_request__field_descriptors[1] =
+{
+  {
+    "usage",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineStatusRequest, usage),
+    &martlet__machine__usage_request__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_status_request__field_indices_by_name[] = {
+  0,   /* field[0] = usage */
+};
+static const ProtobufCIntRange martlet__machine__machine_status_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
 const ProtobufCMessageDescriptor martlet__machine__machine_status_request__descriptor =
 {
   PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
@@ -1160,14 +1637,245 @@ const ProtobufCMessageDescriptor martlet__machine__machine_status_request__descr
   "Martlet__Machine__MachineStatusRequest",
   "martlet.machine",
   sizeof(Martlet__Machine__MachineStatusRequest),
-  0,
+  1,
   martlet__machine__machine_status_request__field_descriptors,
   martlet__machine__machine_status_request__field_indices_by_name,
-  0,  martlet__machine__machine_status_request__number_ranges,
+  1,  martlet__machine__machine_status_request__number_ranges,
   (ProtobufCMessageInit) martlet__machine__machine_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__machine_status_response__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__machine__usage_request__field_descriptors[3] =
+{
+  {
+    "prefix",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UsageRequest, prefix),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "minutes",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UsageRequest, minutes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "step_minutes",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UsageRequest, step_minutes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__usage_request__field_indices_by_name[] = {
+  1,   /* field[1] = minutes */
+  0,   /* field[0] = prefix */
+  2,   /* field[2] = step_minutes */
+};
+static const ProtobufCIntRange martlet__machine__usage_request__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__machine__usage_request__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.UsageRequest",
+  "UsageRequest",
+  "Martlet__Machine__UsageRequest",
+  "martlet.machine",
+  sizeof(Martlet__Machine__UsageRequest),
+  3,
+  martlet__machine__usage_request__field_descriptors,
+  martlet__machine__usage_request__field_indices_by_name,
+  1,  martlet__machine__usage_request__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__usage_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__unit_usage__field_descriptors[8] =
+{
+  {
+    "unit",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "current",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, current),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "history",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, history),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cpu_limit",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, cpu_limit),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "memory_limit",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, memory_limit),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_network",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, has_network),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "has_disk",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, has_disk),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "oom_kills",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UnitUsage, oom_kills),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__unit_usage__field_indices_by_name[] = {
+  3,   /* field[3] = cpu_limit */
+  1,   /* field[1] = current */
+  6,   /* field[6] = has_disk */
+  5,   /* field[5] = has_network */
+  2,   /* field[2] = history */
+  4,   /* field[4] = memory_limit */
+  7,   /* field[7] = oom_kills */
+  0,   /* field[0] = unit */
+};
+static const ProtobufCIntRange martlet__machine__unit_usage__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 8 }
+};
+const ProtobufCMessageDescriptor martlet__machine__unit_usage__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.UnitUsage",
+  "UnitUsage",
+  "Martlet__Machine__UnitUsage",
+  "martlet.machine",
+  sizeof(Martlet__Machine__UnitUsage),
+  8,
+  martlet__machine__unit_usage__field_descriptors,
+  martlet__machine__unit_usage__field_indices_by_name,
+  1,  martlet__machine__unit_usage__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__unit_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_usage__field_descriptors[1] =
+{
+  {
+    "units",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Machine__MachineUsage, n_units),
+    offsetof(Martlet__Machine__MachineUsage, units),
+    &martlet__machine__unit_usage__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_usage__field_indices_by_name[] = {
+  0,   /* field[0] = units */
+};
+static const ProtobufCIntRange martlet__machine__machine_usage__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__machine__machine_usage__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.MachineUsage",
+  "MachineUsage",
+  "Martlet__Machine__MachineUsage",
+  "martlet.machine",
+  sizeof(Martlet__Machine__MachineUsage),
+  1,
+  martlet__machine__machine_usage__field_descriptors,
+  martlet__machine__machine_usage__field_indices_by_name,
+  1,  martlet__machine__machine_usage__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__machine_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_status_response__field_descriptors[10] =
 {
   {
     "machine",
@@ -1277,6 +1985,18 @@ static const ProtobufCFieldDescriptor martlet__machine__machine_status_response_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "usage",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineStatusResponse, usage),
+    &martlet__machine__machine_usage__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__machine_status_response__field_indices_by_name[] = {
   1,   /* field[1] = boot */
@@ -1287,12 +2007,13 @@ static const unsigned martlet__machine__machine_status_response__field_indices_b
   8,   /* field[8] = memory_pressure */
   7,   /* field[7] = processor_pressure */
   6,   /* field[6] = uptime_seconds */
+  9,   /* field[9] = usage */
   2,   /* field[2] = version */
 };
 static const ProtobufCIntRange martlet__machine__machine_status_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__machine__machine_status_response__descriptor =
 {
@@ -1302,7 +2023,7 @@ const ProtobufCMessageDescriptor martlet__machine__machine_status_response__desc
   "Martlet__Machine__MachineStatusResponse",
   "martlet.machine",
   sizeof(Martlet__Machine__MachineStatusResponse),
-  9,
+  10,
   martlet__machine__machine_status_response__field_descriptors,
   martlet__machine__machine_status_response__field_indices_by_name,
   1,  martlet__machine__machine_status_response__number_ranges,
@@ -1627,4 +2348,36 @@ const ProtobufCMessageDescriptor martlet__machine__machine_tunnel_request__descr
   1,  martlet__machine__machine_tunnel_request__number_ranges,
   (ProtobufCMessageInit) martlet__machine__machine_tunnel_request__init,
   NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCEnumValue martlet__machine__journal_origin__enum_values_by_number[4] =
+{
+  { "APPLICATION", "MARTLET__MACHINE__JOURNAL_ORIGIN__APPLICATION", 0 },
+  { "RUNTIME", "MARTLET__MACHINE__JOURNAL_ORIGIN__RUNTIME", 1 },
+  { "SYSTEM", "MARTLET__MACHINE__JOURNAL_ORIGIN__SYSTEM", 2 },
+  { "OUT_OF_MEMORY", "MARTLET__MACHINE__JOURNAL_ORIGIN__OUT_OF_MEMORY", 3 },
+};
+static const ProtobufCIntRange martlet__machine__journal_origin__value_ranges[] = {
+{0, 0},{0, 4}
+};
+static const ProtobufCEnumValueIndex martlet__machine__journal_origin__enum_values_by_name[4] =
+{
+  { "APPLICATION", 0 },
+  { "OUT_OF_MEMORY", 3 },
+  { "RUNTIME", 1 },
+  { "SYSTEM", 2 },
+};
+const ProtobufCEnumDescriptor martlet__machine__journal_origin__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.machine.JournalOrigin",
+  "JournalOrigin",
+  "Martlet__Machine__JournalOrigin",
+  "martlet.machine",
+  4,
+  martlet__machine__journal_origin__enum_values_by_number,
+  4,
+  martlet__machine__journal_origin__enum_values_by_name,
+  1,
+  martlet__machine__journal_origin__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

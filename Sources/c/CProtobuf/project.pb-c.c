@@ -142,6 +142,231 @@ void   martlet__project__project_record__free_unpacked
   assert(message->base.descriptor == &martlet__project__project_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__project__deployment_origin__init
+                     (Martlet__Project__DeploymentOrigin         *message)
+{
+  static const Martlet__Project__DeploymentOrigin init_value = MARTLET__PROJECT__DEPLOYMENT_ORIGIN__INIT;
+  *message = init_value;
+}
+size_t martlet__project__deployment_origin__get_packed_size
+                     (const Martlet__Project__DeploymentOrigin *message)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_origin__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__deployment_origin__pack
+                     (const Martlet__Project__DeploymentOrigin *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_origin__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__deployment_origin__pack_to_buffer
+                     (const Martlet__Project__DeploymentOrigin *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_origin__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__DeploymentOrigin *
+       martlet__project__deployment_origin__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__DeploymentOrigin *)
+     protobuf_c_message_unpack (&martlet__project__deployment_origin__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__deployment_origin__free_unpacked
+                     (Martlet__Project__DeploymentOrigin *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__deployment_origin__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__project__deployed_service__init
+                     (Martlet__Project__DeployedService         *message)
+{
+  static const Martlet__Project__DeployedService init_value = MARTLET__PROJECT__DEPLOYED_SERVICE__INIT;
+  *message = init_value;
+}
+size_t martlet__project__deployed_service__get_packed_size
+                     (const Martlet__Project__DeployedService *message)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_service__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__deployed_service__pack
+                     (const Martlet__Project__DeployedService *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_service__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__deployed_service__pack_to_buffer
+                     (const Martlet__Project__DeployedService *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_service__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__DeployedService *
+       martlet__project__deployed_service__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__DeployedService *)
+     protobuf_c_message_unpack (&martlet__project__deployed_service__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__deployed_service__free_unpacked
+                     (Martlet__Project__DeployedService *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__deployed_service__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__project__deployment_record__init
+                     (Martlet__Project__DeploymentRecord         *message)
+{
+  static const Martlet__Project__DeploymentRecord init_value = MARTLET__PROJECT__DEPLOYMENT_RECORD__INIT;
+  *message = init_value;
+}
+size_t martlet__project__deployment_record__get_packed_size
+                     (const Martlet__Project__DeploymentRecord *message)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__deployment_record__pack
+                     (const Martlet__Project__DeploymentRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__deployment_record__pack_to_buffer
+                     (const Martlet__Project__DeploymentRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__deployment_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__DeploymentRecord *
+       martlet__project__deployment_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__DeploymentRecord *)
+     protobuf_c_message_unpack (&martlet__project__deployment_record__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__deployment_record__free_unpacked
+                     (Martlet__Project__DeploymentRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__deployment_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__project__deployed_unit__init
+                     (Martlet__Project__DeployedUnit         *message)
+{
+  static const Martlet__Project__DeployedUnit init_value = MARTLET__PROJECT__DEPLOYED_UNIT__INIT;
+  *message = init_value;
+}
+size_t martlet__project__deployed_unit__get_packed_size
+                     (const Martlet__Project__DeployedUnit *message)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_unit__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__deployed_unit__pack
+                     (const Martlet__Project__DeployedUnit *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_unit__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__deployed_unit__pack_to_buffer
+                     (const Martlet__Project__DeployedUnit *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_unit__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__DeployedUnit *
+       martlet__project__deployed_unit__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__DeployedUnit *)
+     protobuf_c_message_unpack (&martlet__project__deployed_unit__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__deployed_unit__free_unpacked
+                     (Martlet__Project__DeployedUnit *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__deployed_unit__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__project__deployed_units__init
+                     (Martlet__Project__DeployedUnits         *message)
+{
+  static const Martlet__Project__DeployedUnits init_value = MARTLET__PROJECT__DEPLOYED_UNITS__INIT;
+  *message = init_value;
+}
+size_t martlet__project__deployed_units__get_packed_size
+                     (const Martlet__Project__DeployedUnits *message)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_units__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__deployed_units__pack
+                     (const Martlet__Project__DeployedUnits *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_units__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__deployed_units__pack_to_buffer
+                     (const Martlet__Project__DeployedUnits *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__deployed_units__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__DeployedUnits *
+       martlet__project__deployed_units__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__DeployedUnits *)
+     protobuf_c_message_unpack (&martlet__project__deployed_units__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__deployed_units__free_unpacked
+                     (Martlet__Project__DeployedUnits *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__deployed_units__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__project__followed_tag__init
                      (Martlet__Project__FollowedTag         *message)
 {
@@ -476,7 +701,7 @@ const ProtobufCMessageDescriptor martlet__project__service_dependency__descripto
   (ProtobufCMessageInit) martlet__project__service_dependency__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__project__project_service__field_descriptors[13] =
 {
   {
     "name",
@@ -622,12 +847,25 @@ static const ProtobufCFieldDescriptor martlet__project__project_service__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "displaced_run",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectService, displaced_run),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_service__field_indices_by_name[] = {
   3,   /* field[3] = change */
   10,   /* field[10] = changed_at */
   9,   /* field[9] = changed_in */
   2,   /* field[2] = dependencies */
+  12,   /* field[12] = displaced_run */
   8,   /* field[8] = earlier_run */
   7,   /* field[7] = earlier_update */
   0,   /* field[0] = name */
@@ -640,7 +878,7 @@ static const unsigned martlet__project__project_service__field_indices_by_name[]
 static const ProtobufCIntRange martlet__project__project_service__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
 {
@@ -650,14 +888,14 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   "Martlet__Project__ProjectService",
   "martlet.project",
   sizeof(Martlet__Project__ProjectService),
-  12,
+  13,
   martlet__project__project_service__field_descriptors,
   martlet__project__project_service__field_indices_by_name,
   1,  martlet__project__project_service__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[19] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[20] =
 {
   {
     "version",
@@ -887,6 +1125,18 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "origin",
+    26,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectRecord, origin),
+    &martlet__project__deployment_origin__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
   18,   /* field[18] = auto_updated */
@@ -899,6 +1149,7 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
   10,   /* field[10] = id */
   13,   /* field[13] = is_refused */
   7,   /* field[7] = log */
+  19,   /* field[19] = origin */
   16,   /* field[16] = pending_images */
   1,   /* field[1] = phase */
   9,   /* field[9] = secrets */
@@ -913,7 +1164,7 @@ static const ProtobufCIntRange martlet__project__project_record__number_ranges[2
 {
   { 1, 0 },
   { 20, 13 },
-  { 0, 19 }
+  { 0, 20 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -923,11 +1174,448 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  19,
+  20,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
   2,  martlet__project__project_record__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__deployment_origin__field_descriptors[4] =
+{
+  {
+    "verb",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentOrigin, verb),
+    &martlet__project__deployment_verb__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "user",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentOrigin, user),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "commit",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentOrigin, commit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "target",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentOrigin, target),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__deployment_origin__field_indices_by_name[] = {
+  2,   /* field[2] = commit */
+  3,   /* field[3] = target */
+  1,   /* field[1] = user */
+  0,   /* field[0] = verb */
+};
+static const ProtobufCIntRange martlet__project__deployment_origin__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__project__deployment_origin__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.DeploymentOrigin",
+  "DeploymentOrigin",
+  "Martlet__Project__DeploymentOrigin",
+  "martlet.project",
+  sizeof(Martlet__Project__DeploymentOrigin),
+  4,
+  martlet__project__deployment_origin__field_descriptors,
+  martlet__project__deployment_origin__field_indices_by_name,
+  1,  martlet__project__deployment_origin__number_ranges,
+  (ProtobufCMessageInit) martlet__project__deployment_origin__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__deployed_service__field_descriptors[5] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedService, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "image",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedService, image),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replicas",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedService, replicas),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "action",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedService, action),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "changes",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__DeployedService, n_changes),
+    offsetof(Martlet__Project__DeployedService, changes),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__deployed_service__field_indices_by_name[] = {
+  3,   /* field[3] = action */
+  4,   /* field[4] = changes */
+  1,   /* field[1] = image */
+  0,   /* field[0] = name */
+  2,   /* field[2] = replicas */
+};
+static const ProtobufCIntRange martlet__project__deployed_service__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__project__deployed_service__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.DeployedService",
+  "DeployedService",
+  "Martlet__Project__DeployedService",
+  "martlet.project",
+  sizeof(Martlet__Project__DeployedService),
+  5,
+  martlet__project__deployed_service__field_descriptors,
+  martlet__project__deployed_service__field_indices_by_name,
+  1,  martlet__project__deployed_service__number_ranges,
+  (ProtobufCMessageInit) martlet__project__deployed_service__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__deployment_record__field_descriptors[11] =
+{
+  {
+    "version",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, version),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "time",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, time),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "origin",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, origin),
+    &martlet__project__deployment_origin__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "phase",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_ENUM,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, phase),
+    &martlet__project__project_phase__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_refused",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, is_refused),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cause",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, cause),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "services",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Project__DeploymentRecord, n_services),
+    offsetof(Martlet__Project__DeploymentRecord, services),
+    &martlet__project__deployed_service__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "jobs",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__DeploymentRecord, n_jobs),
+    offsetof(Martlet__Project__DeploymentRecord, jobs),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "fingerprint",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeploymentRecord, fingerprint),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "images",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__DeploymentRecord, n_images),
+    offsetof(Martlet__Project__DeploymentRecord, images),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "secrets",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Project__DeploymentRecord, n_secrets),
+    offsetof(Martlet__Project__DeploymentRecord, secrets),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__deployment_record__field_indices_by_name[] = {
+  5,   /* field[5] = cause */
+  8,   /* field[8] = fingerprint */
+  9,   /* field[9] = images */
+  4,   /* field[4] = is_refused */
+  7,   /* field[7] = jobs */
+  2,   /* field[2] = origin */
+  3,   /* field[3] = phase */
+  10,   /* field[10] = secrets */
+  6,   /* field[6] = services */
+  1,   /* field[1] = time */
+  0,   /* field[0] = version */
+};
+static const ProtobufCIntRange martlet__project__deployment_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 11 }
+};
+const ProtobufCMessageDescriptor martlet__project__deployment_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.DeploymentRecord",
+  "DeploymentRecord",
+  "Martlet__Project__DeploymentRecord",
+  "martlet.project",
+  sizeof(Martlet__Project__DeploymentRecord),
+  11,
+  martlet__project__deployment_record__field_descriptors,
+  martlet__project__deployment_record__field_indices_by_name,
+  1,  martlet__project__deployment_record__number_ranges,
+  (ProtobufCMessageInit) martlet__project__deployment_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__deployed_unit__field_descriptors[3] =
+{
+  {
+    "service",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedUnit, service),
+    &martlet__project__project_service__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "state",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedUnit, state),
+    &martlet__project__project_unit_state__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "is_auto_updated",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__DeployedUnit, is_auto_updated),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__deployed_unit__field_indices_by_name[] = {
+  2,   /* field[2] = is_auto_updated */
+  0,   /* field[0] = service */
+  1,   /* field[1] = state */
+};
+static const ProtobufCIntRange martlet__project__deployed_unit__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__project__deployed_unit__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.DeployedUnit",
+  "DeployedUnit",
+  "Martlet__Project__DeployedUnit",
+  "martlet.project",
+  sizeof(Martlet__Project__DeployedUnit),
+  3,
+  martlet__project__deployed_unit__field_descriptors,
+  martlet__project__deployed_unit__field_indices_by_name,
+  1,  martlet__project__deployed_unit__number_ranges,
+  (ProtobufCMessageInit) martlet__project__deployed_unit__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__deployed_units__field_descriptors[1] =
+{
+  {
+    "units",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Project__DeployedUnits, n_units),
+    offsetof(Martlet__Project__DeployedUnits, units),
+    &martlet__project__deployed_unit__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__deployed_units__field_indices_by_name[] = {
+  0,   /* field[0] = units */
+};
+static const ProtobufCIntRange martlet__project__deployed_units__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__project__deployed_units__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.DeployedUnits",
+  "DeployedUnits",
+  "Martlet__Project__DeployedUnits",
+  "martlet.project",
+  sizeof(Martlet__Project__DeployedUnits),
+  1,
+  martlet__project__deployed_units__field_descriptors,
+  martlet__project__deployed_units__field_indices_by_name,
+  1,  martlet__project__deployed_units__number_ranges,
+  (ProtobufCMessageInit) martlet__project__deployed_units__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__project__followed_tag__field_descriptors[14] =
@@ -1609,5 +2297,45 @@ const ProtobufCEnumDescriptor martlet__project__dependency_condition__descriptor
   martlet__project__dependency_condition__enum_values_by_name,
   1,
   martlet__project__dependency_condition__value_ranges,
+  NULL,NULL,NULL,NULL   /* reserved[1234] */
+};
+static const ProtobufCEnumValue martlet__project__deployment_verb__enum_values_by_number[8] =
+{
+  { "UP", "MARTLET__PROJECT__DEPLOYMENT_VERB__UP", 0 },
+  { "ROLLBACK", "MARTLET__PROJECT__DEPLOYMENT_VERB__ROLLBACK", 1 },
+  { "SCALE", "MARTLET__PROJECT__DEPLOYMENT_VERB__SCALE", 2 },
+  { "AUTO_UPDATE", "MARTLET__PROJECT__DEPLOYMENT_VERB__AUTO_UPDATE", 3 },
+  { "START", "MARTLET__PROJECT__DEPLOYMENT_VERB__START", 4 },
+  { "STOP", "MARTLET__PROJECT__DEPLOYMENT_VERB__STOP", 5 },
+  { "RESTART", "MARTLET__PROJECT__DEPLOYMENT_VERB__RESTART", 6 },
+  { "DOWN", "MARTLET__PROJECT__DEPLOYMENT_VERB__DOWN", 7 },
+};
+static const ProtobufCIntRange martlet__project__deployment_verb__value_ranges[] = {
+{0, 0},{0, 8}
+};
+static const ProtobufCEnumValueIndex martlet__project__deployment_verb__enum_values_by_name[8] =
+{
+  { "AUTO_UPDATE", 3 },
+  { "DOWN", 7 },
+  { "RESTART", 6 },
+  { "ROLLBACK", 1 },
+  { "SCALE", 2 },
+  { "START", 4 },
+  { "STOP", 5 },
+  { "UP", 0 },
+};
+const ProtobufCEnumDescriptor martlet__project__deployment_verb__descriptor =
+{
+  PROTOBUF_C__ENUM_DESCRIPTOR_MAGIC,
+  "martlet.project.DeploymentVerb",
+  "DeploymentVerb",
+  "Martlet__Project__DeploymentVerb",
+  "martlet.project",
+  8,
+  martlet__project__deployment_verb__enum_values_by_number,
+  8,
+  martlet__project__deployment_verb__enum_values_by_name,
+  1,
+  martlet__project__deployment_verb__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };

@@ -1692,7 +1692,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[20] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[21] =
 {
   {
     "id",
@@ -1934,6 +1934,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "takes_service_calls",
+    33,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, takes_service_calls),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -1955,6 +1967,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
   19,   /* field[19] = takes_container_calls */
+  20,   /* field[20] = takes_service_calls */
   6,   /* field[6] = version */
 };
 static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[5 + 1] =
@@ -1964,7 +1977,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 20, 14 },
   { 25, 16 },
   { 30, 17 },
-  { 0, 20 }
+  { 0, 21 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1974,7 +1987,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  20,
+  21,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   5,  martlet__scheduler__machine_record__number_ranges,

@@ -18,8 +18,11 @@ package final class MachineConnection {
 
     package typealias Then<Answer> = (Result<Answer, ClientFailure>) -> Void
 
-    package func status(within span: Instant.Span, then: @escaping Then<MachineStatusResponse>) {
-        send(.machineStatus, MachineStatusRequest(), span, then)
+    package func status(
+        _ request: MachineStatusRequest = .init(), within span: Instant.Span,
+        then: @escaping Then<MachineStatusResponse>
+    ) {
+        send(.machineStatus, request, span, then)
     }
 
     package func reach(

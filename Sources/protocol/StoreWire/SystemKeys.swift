@@ -28,6 +28,8 @@ package enum SystemKeys {
     package static let volumeReports = key("transfers/reports/")
     /// See proto/project.proto.
     package static let projects = key("projects/")
+    package static let history = key("history/")
+    package static let historyUnits = key("history-units/")
     /// See proto/health.proto.
     package static let health = key("health/")
     package static let nameConflicts = key("health/conflicts/")

@@ -16,6 +16,8 @@ PROTOBUF_C__BEGIN_DECLS
 
 
 typedef struct Martlet__Machine__CallTicket Martlet__Machine__CallTicket;
+typedef struct Martlet__Machine__JournalRequest Martlet__Machine__JournalRequest;
+typedef struct Martlet__Machine__JournalEntry Martlet__Machine__JournalEntry;
 typedef struct Martlet__Machine__Window Martlet__Machine__Window;
 typedef struct Martlet__Machine__MachineCallRequest Martlet__Machine__MachineCallRequest;
 typedef struct Martlet__Machine__MachineOutput Martlet__Machine__MachineOutput;
@@ -23,6 +25,9 @@ typedef struct Martlet__Machine__MachineCallResponse Martlet__Machine__MachineCa
 typedef struct Martlet__Machine__MachineInputRequest Martlet__Machine__MachineInputRequest;
 typedef struct Martlet__Machine__MachineInputResponse Martlet__Machine__MachineInputResponse;
 typedef struct Martlet__Machine__MachineStatusRequest Martlet__Machine__MachineStatusRequest;
+typedef struct Martlet__Machine__UsageRequest Martlet__Machine__UsageRequest;
+typedef struct Martlet__Machine__UnitUsage Martlet__Machine__UnitUsage;
+typedef struct Martlet__Machine__MachineUsage Martlet__Machine__MachineUsage;
 typedef struct Martlet__Machine__MachineStatusResponse Martlet__Machine__MachineStatusResponse;
 typedef struct Martlet__Machine__MachineReachRequest Martlet__Machine__MachineReachRequest;
 typedef struct Martlet__Machine__MachineReachResponse Martlet__Machine__MachineReachResponse;
@@ -34,6 +39,25 @@ typedef struct Martlet__Machine__MachineTunnelRequest Martlet__Machine__MachineT
 
 /* --- enums --- */
 
+typedef enum _Martlet__Machine__JournalOrigin {
+  /*
+   * The container's output, or that of a plain unit's processes.
+   */
+  MARTLET__MACHINE__JOURNAL_ORIGIN__APPLICATION = 0,
+  /*
+   * podman's errors, and the results of a health check.
+   */
+  MARTLET__MACHINE__JOURNAL_ORIGIN__RUNTIME = 1,
+  /*
+   * systemd's messages, and the routine output of podman and conmon.
+   */
+  MARTLET__MACHINE__JOURNAL_ORIGIN__SYSTEM = 2,
+  /*
+   * systemd's message that the kernel has killed a process of the unit for lack of memory.
+   */
+  MARTLET__MACHINE__JOURNAL_ORIGIN__OUT_OF_MEMORY = 3
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__MACHINE__JOURNAL_ORIGIN)
+} Martlet__Machine__JournalOrigin;
 
 /* --- messages --- */
 
@@ -79,10 +103,81 @@ struct  Martlet__Machine__CallTicket
   char *directory;
   size_t n_environment;
   char **environment;
+  /*
+   * For logs: the output is a series of JournalEntry, each after its length in four bytes with the
+   * lowest first. A template then stands for its instances, and `lines` counts for each unit, with
+   * 2^32-1 for all. Without this field, the output is journalctl's.
+   */
+  Martlet__Machine__JournalRequest *journal;
 };
 #define MARTLET__MACHINE__CALL_TICKET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__call_ticket__descriptor) \
-    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
+    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL }
+
+
+struct  Martlet__Machine__JournalRequest
+{
+  ProtobufCMessage base;
+  /*
+   * With a namespace's ticket: the units' names up to "@" or the suffix. Empty for all.
+   */
+  size_t n_services;
+  char **services;
+  /*
+   * Only entries before this time, in microseconds since 1970; 0 for no limit.
+   */
+  uint64_t until_us;
+  /*
+   * Only messages that match this PCRE2 pattern. One without capitals ignores case.
+   */
+  char *pattern;
+  /*
+   * Also what systemd and podman have written.
+   */
+  protobuf_c_boolean with_system;
+  /*
+   * For a call that follows: begin after this JournalEntry.cursor, in place of the past lines.
+   */
+  char *after_cursor;
+};
+#define MARTLET__MACHINE__JOURNAL_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__journal_request__descriptor) \
+    , 0,NULL, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+
+
+/*
+ * An entry without a unit follows the past lines, and has only `cursor` and `has_units`.
+ */
+struct  Martlet__Machine__JournalEntry
+{
+  ProtobufCMessage base;
+  char *unit;
+  uint64_t time_us;
+  Martlet__Machine__JournalOrigin origin;
+  /*
+   * Without colours, and without the end of its last line.
+   */
+  ProtobufCBinaryData message;
+  /*
+   * As journalctl names it, such as "systemd[1]".
+   */
+  char *process;
+  /*
+   * With CallTicket.json: all fields of the entry, in journalctl's format.
+   */
+  ProtobufCBinaryData json;
+  /*
+   * Set after the past lines.
+   */
+  char *cursor;
+  /*
+   * The journal knows one of the units, whether or not a line has matched.
+   */
+  protobuf_c_boolean has_units;
+};
+#define MARTLET__MACHINE__JOURNAL_ENTRY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__journal_entry__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, MARTLET__MACHINE__JOURNAL_ORIGIN__APPLICATION, {0,NULL}, (char *)protobuf_c_empty_string, {0,NULL}, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Machine__Window
@@ -185,10 +280,80 @@ struct  Martlet__Machine__MachineInputResponse
 struct  Martlet__Machine__MachineStatusRequest
 {
   ProtobufCMessage base;
+  /*
+   * With TLS, this needs the certificate of a user or a member. Error: NOT_PERMITTED.
+   */
+  Martlet__Machine__UsageRequest *usage;
 };
 #define MARTLET__MACHINE__MACHINE_STATUS_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_status_request__descriptor) \
-     }
+    , NULL }
+
+
+struct  Martlet__Machine__UsageRequest
+{
+  ProtobufCMessage base;
+  /*
+   * Only the units whose names begin with this.
+   */
+  char *prefix;
+  /*
+   * How far back the history goes, and the minutes that make one of its points; 0 for none.
+   */
+  uint32_t minutes;
+  uint32_t step_minutes;
+};
+#define MARTLET__MACHINE__USAGE_REQUEST__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__usage_request__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, 0 }
+
+
+/*
+ * What a unit uses.
+ */
+struct  Martlet__Machine__UnitUsage
+{
+  ProtobufCMessage base;
+  char *unit;
+  /*
+   * A point has seven numbers of four bytes, with the lowest byte first: its first minute since
+   * 1970, millionths of a core, KiB of memory at the most, and the bytes per second that were
+   * received, sent, read and written. `current` is one point, or empty if the unit has no processes.
+   */
+  ProtobufCBinaryData current;
+  ProtobufCBinaryData history;
+  /*
+   * Millionths of a core, and bytes; 0 for no limit.
+   */
+  uint64_t cpu_limit;
+  uint64_t memory_limit;
+  /*
+   * It has a network of its own, and the kernel counts its disk traffic.
+   */
+  protobuf_c_boolean has_network;
+  protobuf_c_boolean has_disk;
+  /*
+   * Its processes that were killed for lack of memory, since the scheduler began to watch it here.
+   */
+  uint32_t oom_kills;
+};
+#define MARTLET__MACHINE__UNIT_USAGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__unit_usage__descriptor) \
+    , (char *)protobuf_c_empty_string, {0,NULL}, {0,NULL}, 0, 0, 0, 0, 0 }
+
+
+/*
+ * It is also the file ".usage" in the scheduler's data directory, with only names and histories.
+ */
+struct  Martlet__Machine__MachineUsage
+{
+  ProtobufCMessage base;
+  size_t n_units;
+  Martlet__Machine__UnitUsage **units;
+};
+#define MARTLET__MACHINE__MACHINE_USAGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_usage__descriptor) \
+    , 0,NULL }
 
 
 struct  Martlet__Machine__MachineStatusResponse
@@ -216,10 +381,14 @@ struct  Martlet__Machine__MachineStatusResponse
    */
   uint32_t processor_pressure;
   uint32_t memory_pressure;
+  /*
+   * If it was requested. Older schedulers send none.
+   */
+  Martlet__Machine__MachineUsage *usage;
 };
 #define MARTLET__MACHINE__MACHINE_STATUS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_status_response__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, NULL }
 
 
 /*
@@ -356,6 +525,44 @@ Martlet__Machine__CallTicket *
 void   martlet__machine__call_ticket__free_unpacked
                      (Martlet__Machine__CallTicket *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Machine__JournalRequest methods */
+void   martlet__machine__journal_request__init
+                     (Martlet__Machine__JournalRequest         *message);
+size_t martlet__machine__journal_request__get_packed_size
+                     (const Martlet__Machine__JournalRequest   *message);
+size_t martlet__machine__journal_request__pack
+                     (const Martlet__Machine__JournalRequest   *message,
+                      uint8_t             *out);
+size_t martlet__machine__journal_request__pack_to_buffer
+                     (const Martlet__Machine__JournalRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__JournalRequest *
+       martlet__machine__journal_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__journal_request__free_unpacked
+                     (Martlet__Machine__JournalRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__JournalEntry methods */
+void   martlet__machine__journal_entry__init
+                     (Martlet__Machine__JournalEntry         *message);
+size_t martlet__machine__journal_entry__get_packed_size
+                     (const Martlet__Machine__JournalEntry   *message);
+size_t martlet__machine__journal_entry__pack
+                     (const Martlet__Machine__JournalEntry   *message,
+                      uint8_t             *out);
+size_t martlet__machine__journal_entry__pack_to_buffer
+                     (const Martlet__Machine__JournalEntry   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__JournalEntry *
+       martlet__machine__journal_entry__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__journal_entry__free_unpacked
+                     (Martlet__Machine__JournalEntry *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Machine__Window methods */
 void   martlet__machine__window__init
                      (Martlet__Machine__Window         *message);
@@ -488,6 +695,63 @@ Martlet__Machine__MachineStatusRequest *
                       const uint8_t       *data);
 void   martlet__machine__machine_status_request__free_unpacked
                      (Martlet__Machine__MachineStatusRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__UsageRequest methods */
+void   martlet__machine__usage_request__init
+                     (Martlet__Machine__UsageRequest         *message);
+size_t martlet__machine__usage_request__get_packed_size
+                     (const Martlet__Machine__UsageRequest   *message);
+size_t martlet__machine__usage_request__pack
+                     (const Martlet__Machine__UsageRequest   *message,
+                      uint8_t             *out);
+size_t martlet__machine__usage_request__pack_to_buffer
+                     (const Martlet__Machine__UsageRequest   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__UsageRequest *
+       martlet__machine__usage_request__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__usage_request__free_unpacked
+                     (Martlet__Machine__UsageRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__UnitUsage methods */
+void   martlet__machine__unit_usage__init
+                     (Martlet__Machine__UnitUsage         *message);
+size_t martlet__machine__unit_usage__get_packed_size
+                     (const Martlet__Machine__UnitUsage   *message);
+size_t martlet__machine__unit_usage__pack
+                     (const Martlet__Machine__UnitUsage   *message,
+                      uint8_t             *out);
+size_t martlet__machine__unit_usage__pack_to_buffer
+                     (const Martlet__Machine__UnitUsage   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__UnitUsage *
+       martlet__machine__unit_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__unit_usage__free_unpacked
+                     (Martlet__Machine__UnitUsage *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__MachineUsage methods */
+void   martlet__machine__machine_usage__init
+                     (Martlet__Machine__MachineUsage         *message);
+size_t martlet__machine__machine_usage__get_packed_size
+                     (const Martlet__Machine__MachineUsage   *message);
+size_t martlet__machine__machine_usage__pack
+                     (const Martlet__Machine__MachineUsage   *message,
+                      uint8_t             *out);
+size_t martlet__machine__machine_usage__pack_to_buffer
+                     (const Martlet__Machine__MachineUsage   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__MachineUsage *
+       martlet__machine__machine_usage__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__machine_usage__free_unpacked
+                     (Martlet__Machine__MachineUsage *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Machine__MachineStatusResponse methods */
 void   martlet__machine__machine_status_response__init
@@ -627,6 +891,12 @@ void   martlet__machine__machine_tunnel_request__free_unpacked
 typedef void (*Martlet__Machine__CallTicket_Closure)
                  (const Martlet__Machine__CallTicket *message,
                   void *closure_data);
+typedef void (*Martlet__Machine__JournalRequest_Closure)
+                 (const Martlet__Machine__JournalRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__JournalEntry_Closure)
+                 (const Martlet__Machine__JournalEntry *message,
+                  void *closure_data);
 typedef void (*Martlet__Machine__Window_Closure)
                  (const Martlet__Machine__Window *message,
                   void *closure_data);
@@ -647,6 +917,15 @@ typedef void (*Martlet__Machine__MachineInputResponse_Closure)
                   void *closure_data);
 typedef void (*Martlet__Machine__MachineStatusRequest_Closure)
                  (const Martlet__Machine__MachineStatusRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__UsageRequest_Closure)
+                 (const Martlet__Machine__UsageRequest *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__UnitUsage_Closure)
+                 (const Martlet__Machine__UnitUsage *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__MachineUsage_Closure)
+                 (const Martlet__Machine__MachineUsage *message,
                   void *closure_data);
 typedef void (*Martlet__Machine__MachineStatusResponse_Closure)
                  (const Martlet__Machine__MachineStatusResponse *message,
@@ -675,7 +954,10 @@ typedef void (*Martlet__Machine__MachineTunnelRequest_Closure)
 
 /* --- descriptors --- */
 
+extern const ProtobufCEnumDescriptor    martlet__machine__journal_origin__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__journal_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__journal_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__window__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_call_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_output__descriptor;
@@ -683,6 +965,9 @@ extern const ProtobufCMessageDescriptor martlet__machine__machine_call_response_
 extern const ProtobufCMessageDescriptor martlet__machine__machine_input_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_input_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_status_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__usage_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__unit_usage__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__machine_usage__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_response__descriptor;

@@ -18,6 +18,11 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Project__ServiceDependency Martlet__Project__ServiceDependency;
 typedef struct Martlet__Project__ProjectService Martlet__Project__ProjectService;
 typedef struct Martlet__Project__ProjectRecord Martlet__Project__ProjectRecord;
+typedef struct Martlet__Project__DeploymentOrigin Martlet__Project__DeploymentOrigin;
+typedef struct Martlet__Project__DeployedService Martlet__Project__DeployedService;
+typedef struct Martlet__Project__DeploymentRecord Martlet__Project__DeploymentRecord;
+typedef struct Martlet__Project__DeployedUnit Martlet__Project__DeployedUnit;
+typedef struct Martlet__Project__DeployedUnits Martlet__Project__DeployedUnits;
 typedef struct Martlet__Project__FollowedTag Martlet__Project__FollowedTag;
 typedef struct Martlet__Project__ProjectDomain Martlet__Project__ProjectDomain;
 typedef struct Martlet__Project__ProjectUnitState Martlet__Project__ProjectUnitState;
@@ -77,6 +82,20 @@ typedef enum _Martlet__Project__DependencyCondition {
   MARTLET__PROJECT__DEPENDENCY_CONDITION__SERVICE_COMPLETED = 2
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__PROJECT__DEPENDENCY_CONDITION)
 } Martlet__Project__DependencyCondition;
+typedef enum _Martlet__Project__DeploymentVerb {
+  MARTLET__PROJECT__DEPLOYMENT_VERB__UP = 0,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__ROLLBACK = 1,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__SCALE = 2,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__AUTO_UPDATE = 3,
+  /*
+   * These keep the unit files, and are not in the history.
+   */
+  MARTLET__PROJECT__DEPLOYMENT_VERB__START = 4,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__STOP = 5,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__RESTART = 6,
+  MARTLET__PROJECT__DEPLOYMENT_VERB__DOWN = 7
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__PROJECT__DEPLOYMENT_VERB)
+} Martlet__Project__DeploymentVerb;
 
 /* --- messages --- */
 
@@ -145,10 +164,15 @@ struct  Martlet__Project__ProjectService
    */
   size_t n_peers;
   char **peers;
+  /*
+   * A ROLLBACK puts a made-up run into `earlier_run`, so that no leader starts the job. This is
+   * what was there before.
+   */
+  ProtobufCBinaryData displaced_run;
 };
 #define MARTLET__PROJECT__PROJECT_SERVICE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_service__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0, {0,NULL}, 0, 0, 0,NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, MARTLET__PROJECT__SERVICE_CHANGE__KEEP, MARTLET__PROJECT__SERVICE_STEP__NOT_APPLIED, 0,NULL, 0, 0, {0,NULL}, 0, 0, 0,NULL, {0,NULL} }
 
 
 struct  Martlet__Project__ProjectRecord
@@ -196,6 +220,7 @@ struct  Martlet__Project__ProjectRecord
   char **volumes;
   /*
    * The jobs and one-offs that had run, in whole or in part, when the deployment was rolled back.
+   * It begins with those of a deployment that this one has replaced.
    */
   size_t n_completed;
   char **completed;
@@ -228,10 +253,123 @@ struct  Martlet__Project__ProjectRecord
    */
   size_t n_auto_updated;
   char **auto_updated;
+  /*
+   * Absent from earlier releases.
+   */
+  Martlet__Project__DeploymentOrigin *origin;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL, 0,NULL, 0,NULL }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL, 0,NULL, 0,NULL, NULL }
+
+
+/*
+ * Who has begun a deployment. It is the client's own statement.
+ */
+struct  Martlet__Project__DeploymentOrigin
+{
+  ProtobufCMessage base;
+  Martlet__Project__DeploymentVerb verb;
+  char *user;
+  /*
+   * The Git commit of the project's directory, with "-dirty" if tracked files had changes.
+   */
+  char *commit;
+  /*
+   * The version that a ROLLBACK returns to.
+   */
+  uint64_t target;
+};
+#define MARTLET__PROJECT__DEPLOYMENT_ORIGIN__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__deployment_origin__descriptor) \
+    , MARTLET__PROJECT__DEPLOYMENT_VERB__UP, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A service as a deployment has wanted it.
+ */
+struct  Martlet__Project__DeployedService
+{
+  ProtobufCMessage base;
+  char *name;
+  char *image;
+  uint32_t replicas;
+  /*
+   * As `martlet compose up` prints them. Both are empty if it was left as it was.
+   */
+  char *action;
+  size_t n_changes;
+  char **changes;
+};
+#define MARTLET__PROJECT__DEPLOYED_SERVICE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__deployed_service__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL }
+
+
+struct  Martlet__Project__DeploymentRecord
+{
+  ProtobufCMessage base;
+  /*
+   * These are as in the ProjectRecord at its end. `time` is its `since`.
+   */
+  uint64_t version;
+  uint64_t time;
+  Martlet__Project__DeploymentOrigin *origin;
+  Martlet__Project__ProjectPhase phase;
+  protobuf_c_boolean is_refused;
+  char *cause;
+  size_t n_services;
+  Martlet__Project__DeployedService **services;
+  /*
+   * The jobs and one-offs that it has run.
+   */
+  size_t n_jobs;
+  char **jobs;
+  /*
+   * A hash of its DeployedUnits; 0 if there are none, as after a failure.
+   */
+  uint64_t fingerprint;
+  /*
+   * What those units need. The images are kept, and so are the secrets that deployments have
+   * stored. Such a secret leaves ProjectRecord.secrets when only the history needs it.
+   */
+  size_t n_images;
+  char **images;
+  size_t n_secrets;
+  char **secrets;
+};
+#define MARTLET__PROJECT__DEPLOYMENT_RECORD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__deployment_record__descriptor) \
+    , 0, 0, NULL, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0, 0,NULL, 0,NULL }
+
+
+struct  Martlet__Project__DeployedUnit
+{
+  ProtobufCMessage base;
+  /*
+   * Its name, unit, dependencies and peers.
+   */
+  Martlet__Project__ProjectService *service;
+  /*
+   * Its text and count.
+   */
+  Martlet__Project__ProjectUnitState *state;
+  protobuf_c_boolean is_auto_updated;
+};
+#define MARTLET__PROJECT__DEPLOYED_UNIT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__deployed_unit__descriptor) \
+    , NULL, NULL, 0 }
+
+
+struct  Martlet__Project__DeployedUnits
+{
+  ProtobufCMessage base;
+  size_t n_units;
+  Martlet__Project__DeployedUnit **units;
+};
+#define MARTLET__PROJECT__DEPLOYED_UNITS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__deployed_units__descriptor) \
+    , 0,NULL }
 
 
 /*
@@ -461,6 +599,101 @@ Martlet__Project__ProjectRecord *
 void   martlet__project__project_record__free_unpacked
                      (Martlet__Project__ProjectRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Project__DeploymentOrigin methods */
+void   martlet__project__deployment_origin__init
+                     (Martlet__Project__DeploymentOrigin         *message);
+size_t martlet__project__deployment_origin__get_packed_size
+                     (const Martlet__Project__DeploymentOrigin   *message);
+size_t martlet__project__deployment_origin__pack
+                     (const Martlet__Project__DeploymentOrigin   *message,
+                      uint8_t             *out);
+size_t martlet__project__deployment_origin__pack_to_buffer
+                     (const Martlet__Project__DeploymentOrigin   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__DeploymentOrigin *
+       martlet__project__deployment_origin__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__deployment_origin__free_unpacked
+                     (Martlet__Project__DeploymentOrigin *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Project__DeployedService methods */
+void   martlet__project__deployed_service__init
+                     (Martlet__Project__DeployedService         *message);
+size_t martlet__project__deployed_service__get_packed_size
+                     (const Martlet__Project__DeployedService   *message);
+size_t martlet__project__deployed_service__pack
+                     (const Martlet__Project__DeployedService   *message,
+                      uint8_t             *out);
+size_t martlet__project__deployed_service__pack_to_buffer
+                     (const Martlet__Project__DeployedService   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__DeployedService *
+       martlet__project__deployed_service__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__deployed_service__free_unpacked
+                     (Martlet__Project__DeployedService *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Project__DeploymentRecord methods */
+void   martlet__project__deployment_record__init
+                     (Martlet__Project__DeploymentRecord         *message);
+size_t martlet__project__deployment_record__get_packed_size
+                     (const Martlet__Project__DeploymentRecord   *message);
+size_t martlet__project__deployment_record__pack
+                     (const Martlet__Project__DeploymentRecord   *message,
+                      uint8_t             *out);
+size_t martlet__project__deployment_record__pack_to_buffer
+                     (const Martlet__Project__DeploymentRecord   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__DeploymentRecord *
+       martlet__project__deployment_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__deployment_record__free_unpacked
+                     (Martlet__Project__DeploymentRecord *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Project__DeployedUnit methods */
+void   martlet__project__deployed_unit__init
+                     (Martlet__Project__DeployedUnit         *message);
+size_t martlet__project__deployed_unit__get_packed_size
+                     (const Martlet__Project__DeployedUnit   *message);
+size_t martlet__project__deployed_unit__pack
+                     (const Martlet__Project__DeployedUnit   *message,
+                      uint8_t             *out);
+size_t martlet__project__deployed_unit__pack_to_buffer
+                     (const Martlet__Project__DeployedUnit   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__DeployedUnit *
+       martlet__project__deployed_unit__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__deployed_unit__free_unpacked
+                     (Martlet__Project__DeployedUnit *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Project__DeployedUnits methods */
+void   martlet__project__deployed_units__init
+                     (Martlet__Project__DeployedUnits         *message);
+size_t martlet__project__deployed_units__get_packed_size
+                     (const Martlet__Project__DeployedUnits   *message);
+size_t martlet__project__deployed_units__pack
+                     (const Martlet__Project__DeployedUnits   *message,
+                      uint8_t             *out);
+size_t martlet__project__deployed_units__pack_to_buffer
+                     (const Martlet__Project__DeployedUnits   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__DeployedUnits *
+       martlet__project__deployed_units__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__deployed_units__free_unpacked
+                     (Martlet__Project__DeployedUnits *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Project__FollowedTag methods */
 void   martlet__project__followed_tag__init
                      (Martlet__Project__FollowedTag         *message);
@@ -586,6 +819,21 @@ typedef void (*Martlet__Project__ProjectService_Closure)
 typedef void (*Martlet__Project__ProjectRecord_Closure)
                  (const Martlet__Project__ProjectRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Project__DeploymentOrigin_Closure)
+                 (const Martlet__Project__DeploymentOrigin *message,
+                  void *closure_data);
+typedef void (*Martlet__Project__DeployedService_Closure)
+                 (const Martlet__Project__DeployedService *message,
+                  void *closure_data);
+typedef void (*Martlet__Project__DeploymentRecord_Closure)
+                 (const Martlet__Project__DeploymentRecord *message,
+                  void *closure_data);
+typedef void (*Martlet__Project__DeployedUnit_Closure)
+                 (const Martlet__Project__DeployedUnit *message,
+                  void *closure_data);
+typedef void (*Martlet__Project__DeployedUnits_Closure)
+                 (const Martlet__Project__DeployedUnits *message,
+                  void *closure_data);
 typedef void (*Martlet__Project__FollowedTag_Closure)
                  (const Martlet__Project__FollowedTag *message,
                   void *closure_data);
@@ -614,9 +862,15 @@ extern const ProtobufCEnumDescriptor    martlet__project__project_phase__descrip
 extern const ProtobufCEnumDescriptor    martlet__project__service_change__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__project__service_step__descriptor;
 extern const ProtobufCEnumDescriptor    martlet__project__dependency_condition__descriptor;
+extern const ProtobufCEnumDescriptor    martlet__project__deployment_verb__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__service_dependency__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__deployment_origin__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__deployed_service__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__deployment_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__deployed_unit__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__deployed_units__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__followed_tag__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_domain__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_unit_state__descriptor;

@@ -421,10 +421,14 @@ struct  Martlet__Scheduler__MachineRecord
    * It takes the tickets for pulls and the options of CallTicket for containers (machine.proto).
    */
   protobuf_c_boolean takes_container_calls;
+  /*
+   * It takes CallTicket.journal, and the tickets for a namespace's logs and to connect to a port.
+   */
+  protobuf_c_boolean takes_service_calls;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 /*

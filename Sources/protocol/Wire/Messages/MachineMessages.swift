@@ -4,6 +4,39 @@ package import Base
 package import CProtobuf
 package import StoreWire
 
+public enum JournalOrigin: RawRepresentable, Hashable, Sendable {
+    /// The container's output, or that of a plain unit's processes.
+    case application
+    /// podman's errors, and the results of a health check.
+    case runtime
+    /// systemd's messages, and the routine output of podman and conmon.
+    case system
+    /// systemd's message that the kernel has killed a process of the unit for lack of memory.
+    case outOfMemory
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .application
+        case 1: self = .runtime
+        case 2: self = .system
+        case 3: self = .outOfMemory
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .application: 0
+        case .runtime: 1
+        case .system: 2
+        case .outOfMemory: 3
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 package struct CallTicket: WireMessage {
     /// 32 random bytes.
     package var secret: [UInt8]
@@ -27,6 +60,12 @@ package struct CallTicket: WireMessage {
     package var user: String
     package var directory: String
     package var environment: [String]
+    /// For logs: the output is a series of JournalEntry, each after its length in four bytes with
+    /// the
+    /// lowest first. A template then stands for its instances, and `lines` counts for each unit,
+    /// with
+    /// 2^32-1 for all. Without this field, the output is journalctl's.
+    package var journal: JournalRequest?
 
     package init() { self.init(secret: []) }
 
@@ -40,7 +79,8 @@ package struct CallTicket: WireMessage {
         json: Bool = false,
         user: String = "",
         directory: String = "",
-        environment: [String] = []
+        environment: [String] = [],
+        journal: JournalRequest? = nil
     ) {
         self.secret = secret
         self.arguments = arguments
@@ -52,6 +92,7 @@ package struct CallTicket: WireMessage {
         self.user = user
         self.directory = directory
         self.environment = environment
+        self.journal = journal
     }
 }
 
@@ -83,6 +124,7 @@ extension CallTicket: @unsafe Packed {
         user = unsafe String(unpacking: raw.user)
         directory = unsafe String(unpacking: raw.directory)
         environment = unsafe Array(unpacking: raw.environment, raw.n_environment)
+        journal = unsafe JournalRequest?(unpacking: raw.journal)
     }
 
     package func pack(into raw: inout Martlet__Machine__CallTicket, _ arena: MessageArena) {
@@ -98,6 +140,150 @@ extension CallTicket: @unsafe Packed {
         unsafe raw.directory = arena.copy(directory)
         unsafe raw.n_environment = environment.count
         unsafe raw.environment = arena.copy(environment)
+        unsafe raw.journal = arena.copy(journal)
+    }
+}
+
+package struct JournalRequest: WireMessage {
+    /// With a namespace's ticket: the units' names up to "@" or the suffix. Empty for all.
+    package var services: [String]
+    /// Only entries before this time, in microseconds since 1970; 0 for no limit.
+    package var untilUs: UInt64
+    /// Only messages that match this PCRE2 pattern. One without capitals ignores case.
+    package var pattern: String
+    /// Also what systemd and podman have written.
+    package var withSystem: Bool
+    /// For a call that follows: begin after this JournalEntry.cursor, in place of the past lines.
+    package var afterCursor: String
+
+    package init() { self.init(services: []) }
+
+    package init(
+        services: [String] = [],
+        untilUs: UInt64 = 0,
+        pattern: String = "",
+        withSystem: Bool = false,
+        afterCursor: String = ""
+    ) {
+        self.services = services
+        self.untilUs = untilUs
+        self.pattern = pattern
+        self.withSystem = withSystem
+        self.afterCursor = afterCursor
+    }
+}
+
+extension JournalRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JournalRequest: @unsafe Packed {
+    package static var name: StaticString { "JournalRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__JournalRequest>) {
+        unsafe martlet__machine__journal_request__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__JournalRequest) {
+        self.init()
+        services = unsafe Array(unpacking: raw.services, raw.n_services)
+        untilUs = unsafe raw.until_us
+        pattern = unsafe String(unpacking: raw.pattern)
+        withSystem = unsafe raw.with_system != 0
+        afterCursor = unsafe String(unpacking: raw.after_cursor)
+    }
+
+    package func pack(into raw: inout Martlet__Machine__JournalRequest, _ arena: MessageArena) {
+        unsafe raw.n_services = services.count
+        unsafe raw.services = arena.copy(services)
+        unsafe raw.until_us = untilUs
+        unsafe raw.pattern = arena.copy(pattern)
+        unsafe raw.with_system = withSystem ? 1 : 0
+        unsafe raw.after_cursor = arena.copy(afterCursor)
+    }
+}
+
+/// An entry without a unit follows the past lines, and has only `cursor` and `has_units`.
+package struct JournalEntry: WireMessage {
+    package var unit: String
+    package var timeUs: UInt64
+    package var origin: JournalOrigin
+    /// Without colours, and without the end of its last line.
+    package var message: [UInt8]
+    /// As journalctl names it, such as "systemd[1]".
+    package var process: String
+    /// With CallTicket.json: all fields of the entry, in journalctl's format.
+    package var json: [UInt8]
+    /// Set after the past lines.
+    package var cursor: String
+    /// The journal knows one of the units, whether or not a line has matched.
+    package var hasUnits: Bool
+
+    package init() { self.init(unit: "") }
+
+    package init(
+        unit: String = "",
+        timeUs: UInt64 = 0,
+        origin: JournalOrigin = JournalOrigin(rawValue: 0),
+        message: [UInt8] = [],
+        process: String = "",
+        json: [UInt8] = [],
+        cursor: String = "",
+        hasUnits: Bool = false
+    ) {
+        self.unit = unit
+        self.timeUs = timeUs
+        self.origin = origin
+        self.message = message
+        self.process = process
+        self.json = json
+        self.cursor = cursor
+        self.hasUnits = hasUnits
+    }
+}
+
+extension JournalEntry {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension JournalEntry: @unsafe Packed {
+    package static var name: StaticString { "JournalEntry" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__JournalEntry>) {
+        unsafe martlet__machine__journal_entry__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__JournalEntry) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        timeUs = unsafe raw.time_us
+        origin = unsafe JournalOrigin(rawValue: Int32(bitPattern: raw.origin.rawValue))
+        message = unsafe [UInt8](unpacking: raw.message)
+        process = unsafe String(unpacking: raw.process)
+        json = unsafe [UInt8](unpacking: raw.json)
+        cursor = unsafe String(unpacking: raw.cursor)
+        hasUnits = unsafe raw.has_units != 0
+    }
+
+    package func pack(into raw: inout Martlet__Machine__JournalEntry, _ arena: MessageArena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.time_us = timeUs
+        unsafe raw.origin = .init(rawValue: UInt32(bitPattern: origin.rawValue))
+        unsafe raw.message = arena.copy(message)
+        unsafe raw.process = arena.copy(process)
+        unsafe raw.json = arena.copy(json)
+        unsafe raw.cursor = arena.copy(cursor)
+        unsafe raw.has_units = hasUnits ? 1 : 0
     }
 }
 
@@ -365,8 +551,14 @@ extension MachineInputResponse: @unsafe Packed {
 
 /// Reads the machine's identity and load. Allowed for any client that can connect.
 package struct MachineStatusRequest: WireMessage {
+    /// With TLS, this needs the certificate of a user or a member. Error: NOT_PERMITTED.
+    package var usage: UsageRequest?
 
-    package init() {}
+    package init() { self.init(usage: nil) }
+
+    package init(usage: UsageRequest? = nil) {
+        self.usage = usage
+    }
 }
 
 extension MachineStatusRequest {
@@ -387,11 +579,179 @@ extension MachineStatusRequest: @unsafe Packed {
 
     package init(unpacking raw: Martlet__Machine__MachineStatusRequest) {
         self.init()
+        usage = unsafe UsageRequest?(unpacking: raw.usage)
     }
 
     package func pack(
         into raw: inout Martlet__Machine__MachineStatusRequest, _ arena: MessageArena
     ) {
+        unsafe raw.usage = arena.copy(usage)
+    }
+}
+
+package struct UsageRequest: WireMessage {
+    /// Only the units whose names begin with this.
+    package var prefix: String
+    /// How far back the history goes, and the minutes that make one of its points; 0 for none.
+    package var minutes: UInt32
+    package var stepMinutes: UInt32
+
+    package init() { self.init(prefix: "") }
+
+    package init(prefix: String = "", minutes: UInt32 = 0, stepMinutes: UInt32 = 0) {
+        self.prefix = prefix
+        self.minutes = minutes
+        self.stepMinutes = stepMinutes
+    }
+}
+
+extension UsageRequest {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension UsageRequest: @unsafe Packed {
+    package static var name: StaticString { "UsageRequest" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__UsageRequest>) {
+        unsafe martlet__machine__usage_request__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__UsageRequest) {
+        self.init()
+        prefix = unsafe String(unpacking: raw.prefix)
+        minutes = unsafe raw.minutes
+        stepMinutes = unsafe raw.step_minutes
+    }
+
+    package func pack(into raw: inout Martlet__Machine__UsageRequest, _ arena: MessageArena) {
+        unsafe raw.prefix = arena.copy(prefix)
+        unsafe raw.minutes = minutes
+        unsafe raw.step_minutes = stepMinutes
+    }
+}
+
+/// What a unit uses.
+package struct UnitUsage: WireMessage {
+    package var unit: String
+    /// A point has seven numbers of four bytes, with the lowest byte first: its first minute since
+    /// 1970, millionths of a core, KiB of memory at the most, and the bytes per second that were
+    /// received, sent, read and written. `current` is one point, or empty if the unit has no
+    /// processes.
+    package var current: [UInt8]
+    package var history: [UInt8]
+    /// Millionths of a core, and bytes; 0 for no limit.
+    package var cpuLimit: UInt64
+    package var memoryLimit: UInt64
+    /// It has a network of its own, and the kernel counts its disk traffic.
+    package var hasNetwork: Bool
+    package var hasDisk: Bool
+    /// Its processes that were killed for lack of memory, since the scheduler began to watch it
+    /// here.
+    package var oomKills: UInt32
+
+    package init() { self.init(unit: "") }
+
+    package init(
+        unit: String = "",
+        current: [UInt8] = [],
+        history: [UInt8] = [],
+        cpuLimit: UInt64 = 0,
+        memoryLimit: UInt64 = 0,
+        hasNetwork: Bool = false,
+        hasDisk: Bool = false,
+        oomKills: UInt32 = 0
+    ) {
+        self.unit = unit
+        self.current = current
+        self.history = history
+        self.cpuLimit = cpuLimit
+        self.memoryLimit = memoryLimit
+        self.hasNetwork = hasNetwork
+        self.hasDisk = hasDisk
+        self.oomKills = oomKills
+    }
+}
+
+extension UnitUsage {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension UnitUsage: @unsafe Packed {
+    package static var name: StaticString { "UnitUsage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__UnitUsage>) {
+        unsafe martlet__machine__unit_usage__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__UnitUsage) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        current = unsafe [UInt8](unpacking: raw.current)
+        history = unsafe [UInt8](unpacking: raw.history)
+        cpuLimit = unsafe raw.cpu_limit
+        memoryLimit = unsafe raw.memory_limit
+        hasNetwork = unsafe raw.has_network != 0
+        hasDisk = unsafe raw.has_disk != 0
+        oomKills = unsafe raw.oom_kills
+    }
+
+    package func pack(into raw: inout Martlet__Machine__UnitUsage, _ arena: MessageArena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.current = arena.copy(current)
+        unsafe raw.history = arena.copy(history)
+        unsafe raw.cpu_limit = cpuLimit
+        unsafe raw.memory_limit = memoryLimit
+        unsafe raw.has_network = hasNetwork ? 1 : 0
+        unsafe raw.has_disk = hasDisk ? 1 : 0
+        unsafe raw.oom_kills = oomKills
+    }
+}
+
+/// It is also the file ".usage" in the scheduler's data directory, with only names and histories.
+package struct MachineUsage: WireMessage {
+    package var units: [UnitUsage]
+
+    package init() { self.init(units: []) }
+
+    package init(units: [UnitUsage] = []) {
+        self.units = units
+    }
+}
+
+extension MachineUsage {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineUsage: @unsafe Packed {
+    package static var name: StaticString { "MachineUsage" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineUsage>) {
+        unsafe martlet__machine__machine_usage__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__MachineUsage) {
+        self.init()
+        units = unsafe Array(unpacking: raw.units, raw.n_units)
+    }
+
+    package func pack(into raw: inout Martlet__Machine__MachineUsage, _ arena: MessageArena) {
+        unsafe raw.n_units = units.count
+        unsafe raw.units = arena.copy(units)
     }
 }
 
@@ -410,6 +770,8 @@ package struct MachineStatusResponse: WireMessage {
     /// CPU or for memory, in hundredths of a percent.
     package var processorPressure: UInt32
     package var memoryPressure: UInt32
+    /// If it was requested. Older schedulers send none.
+    package var usage: MachineUsage?
 
     package init() { self.init(machine: "") }
 
@@ -422,7 +784,8 @@ package struct MachineStatusResponse: WireMessage {
         memoryAvailable: UInt64 = 0,
         uptimeSeconds: UInt64 = 0,
         processorPressure: UInt32 = 0,
-        memoryPressure: UInt32 = 0
+        memoryPressure: UInt32 = 0,
+        usage: MachineUsage? = nil
     ) {
         self.machine = machine
         self.boot = boot
@@ -433,6 +796,7 @@ package struct MachineStatusResponse: WireMessage {
         self.uptimeSeconds = uptimeSeconds
         self.processorPressure = processorPressure
         self.memoryPressure = memoryPressure
+        self.usage = usage
     }
 }
 
@@ -465,6 +829,7 @@ extension MachineStatusResponse: @unsafe Packed {
         uptimeSeconds = unsafe raw.uptime_seconds
         processorPressure = unsafe raw.processor_pressure
         memoryPressure = unsafe raw.memory_pressure
+        usage = unsafe MachineUsage?(unpacking: raw.usage)
     }
 
     package func pack(
@@ -479,6 +844,7 @@ extension MachineStatusResponse: @unsafe Packed {
         unsafe raw.uptime_seconds = uptimeSeconds
         unsafe raw.processor_pressure = processorPressure
         unsafe raw.memory_pressure = memoryPressure
+        unsafe raw.usage = arena.copy(usage)
     }
 }
 

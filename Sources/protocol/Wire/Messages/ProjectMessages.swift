@@ -127,6 +127,48 @@ public enum DependencyCondition: RawRepresentable, Hashable, Sendable {
     }
 }
 
+public enum DeploymentVerb: RawRepresentable, Hashable, Sendable {
+    case up
+    case rollback
+    case scale
+    case autoUpdate
+    /// These keep the unit files, and are not in the history.
+    case start
+    case stop
+    case restart
+    case down
+    /// A number that this version has no name for.
+    case unrecognized(Int32)
+
+    public init(rawValue: Int32) {
+        switch rawValue {
+        case 0: self = .up
+        case 1: self = .rollback
+        case 2: self = .scale
+        case 3: self = .autoUpdate
+        case 4: self = .start
+        case 5: self = .stop
+        case 6: self = .restart
+        case 7: self = .down
+        default: self = .unrecognized(rawValue)
+        }
+    }
+
+    public var rawValue: Int32 {
+        switch self {
+        case .up: 0
+        case .rollback: 1
+        case .scale: 2
+        case .autoUpdate: 3
+        case .start: 4
+        case .stop: 5
+        case .restart: 6
+        case .down: 7
+        case .unrecognized(let number): number
+        }
+    }
+}
+
 package struct ServiceDependency: WireMessage {
     /// The name of a ProjectService.
     package var service: String
@@ -203,6 +245,9 @@ package struct ProjectService: WireMessage {
     package var changedAt: UInt64
     /// The services that are members of one cluster with it. Only one of them is updated at a time.
     package var peers: [String]
+    /// A ROLLBACK puts a made-up run into `earlier_run`, so that no leader starts the job. This is
+    /// what was there before.
+    package var displacedRun: [UInt8]
 
     package init() { self.init(name: "") }
 
@@ -218,7 +263,8 @@ package struct ProjectService: WireMessage {
         earlierRun: [UInt8] = [],
         changedIn: UInt64 = 0,
         changedAt: UInt64 = 0,
-        peers: [String] = []
+        peers: [String] = [],
+        displacedRun: [UInt8] = []
     ) {
         self.name = name
         self.unit = unit
@@ -232,6 +278,7 @@ package struct ProjectService: WireMessage {
         self.changedIn = changedIn
         self.changedAt = changedAt
         self.peers = peers
+        self.displacedRun = displacedRun
     }
 }
 
@@ -265,6 +312,7 @@ extension ProjectService: @unsafe Packed {
         changedIn = unsafe raw.changed_in
         changedAt = unsafe raw.changed_at
         peers = unsafe Array(unpacking: raw.peers, raw.n_peers)
+        displacedRun = unsafe [UInt8](unpacking: raw.displaced_run)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectService, _ arena: MessageArena) {
@@ -283,6 +331,7 @@ extension ProjectService: @unsafe Packed {
         unsafe raw.changed_at = changedAt
         unsafe raw.n_peers = peers.count
         unsafe raw.peers = arena.copy(peers)
+        unsafe raw.displaced_run = arena.copy(displacedRun)
     }
 }
 
@@ -311,6 +360,7 @@ package struct ProjectRecord: WireMessage {
     package var volumes: [String]
     /// The jobs and one-offs that had run, in whole or in part, when the deployment was rolled
     /// back.
+    /// It begins with those of a deployment that this one has replaced.
     package var completed: [String]
     /// The deployment was refused for `cause`, and has changed no unit. The phase is ROLLED_BACK.
     package var isRefused: Bool
@@ -328,6 +378,8 @@ package struct ProjectRecord: WireMessage {
     /// If the leading scheduler has begun this deployment by itself, the services that get new
     /// images.
     package var autoUpdated: [String]
+    /// Absent from earlier releases.
+    package var origin: DeploymentOrigin?
 
     package init() { self.init(version: 0) }
 
@@ -350,7 +402,8 @@ package struct ProjectRecord: WireMessage {
         changedRevision: Int64 = 0,
         pendingImages: [String] = [],
         tags: [FollowedTag] = [],
-        autoUpdated: [String] = []
+        autoUpdated: [String] = [],
+        origin: DeploymentOrigin? = nil
     ) {
         self.version = version
         self.phase = phase
@@ -371,6 +424,7 @@ package struct ProjectRecord: WireMessage {
         self.pendingImages = pendingImages
         self.tags = tags
         self.autoUpdated = autoUpdated
+        self.origin = origin
     }
 }
 
@@ -411,6 +465,7 @@ extension ProjectRecord: @unsafe Packed {
         pendingImages = unsafe Array(unpacking: raw.pending_images, raw.n_pending_images)
         tags = unsafe Array(unpacking: raw.tags, raw.n_tags)
         autoUpdated = unsafe Array(unpacking: raw.auto_updated, raw.n_auto_updated)
+        origin = unsafe DeploymentOrigin?(unpacking: raw.origin)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -442,6 +497,306 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.tags = arena.copy(tags)
         unsafe raw.n_auto_updated = autoUpdated.count
         unsafe raw.auto_updated = arena.copy(autoUpdated)
+        unsafe raw.origin = arena.copy(origin)
+    }
+}
+
+/// Who has begun a deployment. It is the client's own statement.
+package struct DeploymentOrigin: WireMessage {
+    package var verb: DeploymentVerb
+    package var user: String
+    /// The Git commit of the project's directory, with "-dirty" if tracked files had changes.
+    package var commit: String
+    /// The version that a ROLLBACK returns to.
+    package var target: UInt64
+
+    package init() { self.init(verb: DeploymentVerb(rawValue: 0)) }
+
+    package init(
+        verb: DeploymentVerb = DeploymentVerb(rawValue: 0),
+        user: String = "",
+        commit: String = "",
+        target: UInt64 = 0
+    ) {
+        self.verb = verb
+        self.user = user
+        self.commit = commit
+        self.target = target
+    }
+}
+
+extension DeploymentOrigin {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DeploymentOrigin: @unsafe Packed {
+    package static var name: StaticString { "DeploymentOrigin" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__DeploymentOrigin>) {
+        unsafe martlet__project__deployment_origin__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__DeploymentOrigin) {
+        self.init()
+        verb = unsafe DeploymentVerb(rawValue: Int32(bitPattern: raw.verb.rawValue))
+        user = unsafe String(unpacking: raw.user)
+        commit = unsafe String(unpacking: raw.commit)
+        target = unsafe raw.target
+    }
+
+    package func pack(into raw: inout Martlet__Project__DeploymentOrigin, _ arena: MessageArena) {
+        unsafe raw.verb = .init(rawValue: UInt32(bitPattern: verb.rawValue))
+        unsafe raw.user = arena.copy(user)
+        unsafe raw.commit = arena.copy(commit)
+        unsafe raw.target = target
+    }
+}
+
+/// A service as a deployment has wanted it.
+package struct DeployedService: WireMessage {
+    package var name: String
+    package var image: String
+    package var replicas: UInt32
+    /// As `martlet compose up` prints them. Both are empty if it was left as it was.
+    package var action: String
+    package var changes: [String]
+
+    package init() { self.init(name: "") }
+
+    package init(
+        name: String = "",
+        image: String = "",
+        replicas: UInt32 = 0,
+        action: String = "",
+        changes: [String] = []
+    ) {
+        self.name = name
+        self.image = image
+        self.replicas = replicas
+        self.action = action
+        self.changes = changes
+    }
+}
+
+extension DeployedService {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DeployedService: @unsafe Packed {
+    package static var name: StaticString { "DeployedService" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__DeployedService>) {
+        unsafe martlet__project__deployed_service__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__DeployedService) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        image = unsafe String(unpacking: raw.image)
+        replicas = unsafe raw.replicas
+        action = unsafe String(unpacking: raw.action)
+        changes = unsafe Array(unpacking: raw.changes, raw.n_changes)
+    }
+
+    package func pack(into raw: inout Martlet__Project__DeployedService, _ arena: MessageArena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.image = arena.copy(image)
+        unsafe raw.replicas = replicas
+        unsafe raw.action = arena.copy(action)
+        unsafe raw.n_changes = changes.count
+        unsafe raw.changes = arena.copy(changes)
+    }
+}
+
+package struct DeploymentRecord: WireMessage {
+    /// These are as in the ProjectRecord at its end. `time` is its `since`.
+    package var version: UInt64
+    package var time: UInt64
+    package var origin: DeploymentOrigin?
+    package var phase: ProjectPhase
+    package var isRefused: Bool
+    package var cause: String
+    package var services: [DeployedService]
+    /// The jobs and one-offs that it has run.
+    package var jobs: [String]
+    /// A hash of its DeployedUnits; 0 if there are none, as after a failure.
+    package var fingerprint: UInt64
+    /// What those units need. The images are kept, and so are the secrets that deployments have
+    /// stored. Such a secret leaves ProjectRecord.secrets when only the history needs it.
+    package var images: [String]
+    package var secrets: [String]
+
+    package init() { self.init(version: 0) }
+
+    package init(
+        version: UInt64 = 0,
+        time: UInt64 = 0,
+        origin: DeploymentOrigin? = nil,
+        phase: ProjectPhase = ProjectPhase(rawValue: 0),
+        isRefused: Bool = false,
+        cause: String = "",
+        services: [DeployedService] = [],
+        jobs: [String] = [],
+        fingerprint: UInt64 = 0,
+        images: [String] = [],
+        secrets: [String] = []
+    ) {
+        self.version = version
+        self.time = time
+        self.origin = origin
+        self.phase = phase
+        self.isRefused = isRefused
+        self.cause = cause
+        self.services = services
+        self.jobs = jobs
+        self.fingerprint = fingerprint
+        self.images = images
+        self.secrets = secrets
+    }
+}
+
+extension DeploymentRecord {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DeploymentRecord: @unsafe Packed {
+    package static var name: StaticString { "DeploymentRecord" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__DeploymentRecord>) {
+        unsafe martlet__project__deployment_record__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__DeploymentRecord) {
+        self.init()
+        version = unsafe raw.version
+        time = unsafe raw.time
+        origin = unsafe DeploymentOrigin?(unpacking: raw.origin)
+        phase = unsafe ProjectPhase(rawValue: Int32(bitPattern: raw.phase.rawValue))
+        isRefused = unsafe raw.is_refused != 0
+        cause = unsafe String(unpacking: raw.cause)
+        services = unsafe Array(unpacking: raw.services, raw.n_services)
+        jobs = unsafe Array(unpacking: raw.jobs, raw.n_jobs)
+        fingerprint = unsafe raw.fingerprint
+        images = unsafe Array(unpacking: raw.images, raw.n_images)
+        secrets = unsafe Array(unpacking: raw.secrets, raw.n_secrets)
+    }
+
+    package func pack(into raw: inout Martlet__Project__DeploymentRecord, _ arena: MessageArena) {
+        unsafe raw.version = version
+        unsafe raw.time = time
+        unsafe raw.origin = arena.copy(origin)
+        unsafe raw.phase = .init(rawValue: UInt32(bitPattern: phase.rawValue))
+        unsafe raw.is_refused = isRefused ? 1 : 0
+        unsafe raw.cause = arena.copy(cause)
+        unsafe raw.n_services = services.count
+        unsafe raw.services = arena.copy(services)
+        unsafe raw.n_jobs = jobs.count
+        unsafe raw.jobs = arena.copy(jobs)
+        unsafe raw.fingerprint = fingerprint
+        unsafe raw.n_images = images.count
+        unsafe raw.images = arena.copy(images)
+        unsafe raw.n_secrets = secrets.count
+        unsafe raw.secrets = arena.copy(secrets)
+    }
+}
+
+package struct DeployedUnit: WireMessage {
+    /// Its name, unit, dependencies and peers.
+    package var service: ProjectService?
+    /// Its text and count.
+    package var state: ProjectUnitState?
+    package var isAutoUpdated: Bool
+
+    package init() { self.init(service: nil) }
+
+    package init(
+        service: ProjectService? = nil, state: ProjectUnitState? = nil, isAutoUpdated: Bool = false
+    ) {
+        self.service = service
+        self.state = state
+        self.isAutoUpdated = isAutoUpdated
+    }
+}
+
+extension DeployedUnit {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DeployedUnit: @unsafe Packed {
+    package static var name: StaticString { "DeployedUnit" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__DeployedUnit>) {
+        unsafe martlet__project__deployed_unit__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__DeployedUnit) {
+        self.init()
+        service = unsafe ProjectService?(unpacking: raw.service)
+        state = unsafe ProjectUnitState?(unpacking: raw.state)
+        isAutoUpdated = unsafe raw.is_auto_updated != 0
+    }
+
+    package func pack(into raw: inout Martlet__Project__DeployedUnit, _ arena: MessageArena) {
+        unsafe raw.service = arena.copy(service)
+        unsafe raw.state = arena.copy(state)
+        unsafe raw.is_auto_updated = isAutoUpdated ? 1 : 0
+    }
+}
+
+package struct DeployedUnits: WireMessage {
+    package var units: [DeployedUnit]
+
+    package init() { self.init(units: []) }
+
+    package init(units: [DeployedUnit] = []) {
+        self.units = units
+    }
+}
+
+extension DeployedUnits {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DeployedUnits: @unsafe Packed {
+    package static var name: StaticString { "DeployedUnits" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__DeployedUnits>) {
+        unsafe martlet__project__deployed_units__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__DeployedUnits) {
+        self.init()
+        units = unsafe Array(unpacking: raw.units, raw.n_units)
+    }
+
+    package func pack(into raw: inout Martlet__Project__DeployedUnits, _ arena: MessageArena) {
+        unsafe raw.n_units = units.count
+        unsafe raw.units = arena.copy(units)
     }
 }
 

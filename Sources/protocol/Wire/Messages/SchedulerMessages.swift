@@ -702,6 +702,9 @@ package struct MachineRecord: WireMessage {
     package var architecture: String
     /// It takes the tickets for pulls and the options of CallTicket for containers (machine.proto).
     package var takesContainerCalls: Bool
+    /// It takes CallTicket.journal, and the tickets for a namespace's logs and to connect to a
+    /// port.
+    package var takesServiceCalls: Bool
 
     package init() { self.init(id: "") }
 
@@ -725,7 +728,8 @@ package struct MachineRecord: WireMessage {
         ledger: VolumeLedger? = nil,
         keepsMounts: Bool = false,
         architecture: String = "",
-        takesContainerCalls: Bool = false
+        takesContainerCalls: Bool = false,
+        takesServiceCalls: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -747,6 +751,7 @@ package struct MachineRecord: WireMessage {
         self.keepsMounts = keepsMounts
         self.architecture = architecture
         self.takesContainerCalls = takesContainerCalls
+        self.takesServiceCalls = takesServiceCalls
     }
 }
 
@@ -788,6 +793,7 @@ extension MachineRecord: @unsafe Packed {
         keepsMounts = unsafe raw.keeps_mounts != 0
         architecture = unsafe String(unpacking: raw.architecture)
         takesContainerCalls = unsafe raw.takes_container_calls != 0
+        takesServiceCalls = unsafe raw.takes_service_calls != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -812,6 +818,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.keeps_mounts = keepsMounts ? 1 : 0
         unsafe raw.architecture = arena.copy(architecture)
         unsafe raw.takes_container_calls = takesContainerCalls ? 1 : 0
+        unsafe raw.takes_service_calls = takesServiceCalls ? 1 : 0
     }
 }
 
