@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/inet_diag.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -107,6 +109,22 @@ int64_t martlet_take_over(int socket, void *bytes, size_t count, int *descriptor
 }
 
 int martlet_enter_network(int descriptor) { return (int)told(setns(descriptor, CLONE_NEWNET)); }
+
+int martlet_network_changes(bool is_for_rules) {
+    int descriptor = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
+                            is_for_rules ? NETLINK_NETFILTER : NETLINK_ROUTE);
+    if (descriptor < 0) return -errno;
+    struct sockaddr_nl address = {
+        .nl_family = AF_NETLINK,
+        .nl_groups = is_for_rules ? 1 << (NFNLGRP_NFTABLES - 1)
+                                  : RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE |
+                                        RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE,
+    };
+    if (bind(descriptor, (struct sockaddr *)&address, sizeof address) == 0) return descriptor;
+    int failure = -errno;
+    close(descriptor);
+    return failure;
+}
 
 int martlet_process(int process) { return (int)told(syscall(SYS_pidfd_open, process, 0)); }
 

@@ -14,6 +14,10 @@ package struct ConnectionCounts: Sendable {
     private var failures = RouteFailures()
     package private(set) var unreachable: [String] = []
 
+    /// No connection was made between the last two readings, and no service is failing.
+    package private(set) var isIdle = false
+    private var total: Int?
+
     package init() {}
 
     /// The counts should be read again soon.
@@ -41,5 +45,7 @@ package struct ConnectionCounts: Sendable {
             return (id.description, sample)
         }
         unreachable = failures.observe(Dictionary(samples) { first, _ in first })
+        let sum = packets.values.reduce(0, +)
+        isIdle = exchange(&total, with: sum) == sum && unreachable.isEmpty && !isSuspicious
     }
 }

@@ -36,6 +36,9 @@ int64_t martlet_take_over(int socket, void *bytes, size_t count, int *descriptor
 
 /// The calling thread goes to the network namespace that `descriptor` is of.
 int martlet_enter_network(int descriptor);
+/// A socket that gets a message when a link, an address or a route changes, or with `is_for_rules` when
+/// the rules of nftables do. It never waits.
+int martlet_network_changes(bool is_for_rules);
 /// A descriptor that is readable when the process has ended.
 int martlet_process(int process);
 

@@ -25,6 +25,9 @@ final class NetworkService: Service {
     private var pending: Timer?
     private var pinger: Pinger?
     private var counts = ConnectionCounts()
+    private let changes = KernelChanges()
+    private var hasKernelChanged = false
+    private var nextCount = 1
     private var ticks = 0
     private var isReady = false
     private(set) var healthFailure: String?
@@ -32,10 +35,12 @@ final class NetworkService: Service {
     private static let interval = Instant.Span.seconds(2)
     /// For so many intervals after its start, it waits for the store before it acts without.
     private static let startupWait = 3
-    /// At every so many intervals it looks for what other programs have changed.
-    private static let inspection = 15
-    /// At every so many intervals it reads how many connections have failed.
-    private static let counting = 5
+    /// It looks for what other programs have changed at every so many intervals: after the kernel has
+    /// announced a change, if the kernel announces none, and in any case.
+    private static let inspection = (announced: 5, unannounced: 15, regular: 300)
+    /// At every so many intervals it reads how many connections have failed, and less often while there
+    /// are no new ones.
+    private static let counting = (busy: 5, idle: 15)
 
     init(_ options: Options, _ context: DaemonContext) throws {
         self.context = context
@@ -80,26 +85,36 @@ final class NetworkService: Service {
     private func tick() {
         ticks += 1
         if network.settings.isOff { return finishRemoval() }
-        let isDue = !countConnections() || ticks % NetworkService.inspection == 0
-        let changes = [
+        let isDue = !countConnections() || isInspectionDue()
+        let news = [
             probe(), network.records.review(), files.hasChanges,
             isDue && kernel.inspect(&network), ticks <= NetworkService.startupWait,
             healthFailure != nil,
         ]
-        if changes.contains(true) { reconcile() }
+        if news.contains(true) { reconcile() }
         files.save(network.records)
         publisher?.retry()
+    }
+
+    private func isInspectionDue() -> Bool {
+        let every = NetworkService.inspection
+        guard let changes else { return ticks % every.unannounced == 0 }
+        if changes.take() { hasKernelChanged = true }
+        return ticks % every.announced == 0 && exchange(&hasKernelChanged, with: false)
+            || ticks % every.regular == 0
     }
 
     /// False if the kernel has lost its counters.
     private func countConnections() -> Bool {
         guard kernel.tunnel != nil,
-            !network.records.plan.services.isEmpty && ticks % NetworkService.counting == 1
+            !network.records.plan.services.isEmpty && ticks >= nextCount
                 || counts.isSuspicious
         else { return true }
+        nextCount = ticks + NetworkService.counting.busy
         guard let text = kernel.connectionCounts() else { return false }
         let before = counts.unreachable
         counts.observe(text, network.records)
+        if counts.isIdle, changes != nil { nextCount = ticks + NetworkService.counting.idle }
         if counts.unreachable != before { files.publish(unreachable: counts.unreachable) }
         return true
     }
