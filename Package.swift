@@ -30,10 +30,10 @@ let settings: [SwiftSetting] = [
 ]
 
 /// The debug build serves `compose/up` and every test, so it optimises the targets that need speed:
-/// the store with its IO, and the code that reads whole images. They keep their assertions.
+/// the store with its IO, and the code that reads whole images and journals. They keep their assertions.
 let optimised = [
     "Base", "StoreWire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
-    "ReleaseBundle",
+    "ReleaseBundle", "Logs", "SystemJournal",
 ]
 
 /// The simulators, which `compose/up` does not build. Swift optimises them but LLVM does not, which
@@ -135,6 +135,12 @@ let package = Package(
         .systemLibrary(
             name: "CExpat", path: "Sources/c/CExpat", pkgConfig: "expat",
             providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(
+            name: "CJournal", path: "Sources/c/CJournal", pkgConfig: "libsystemd",
+            providers: [.apt(["libsystemd-dev"])]),
+        .systemLibrary(
+            name: "CPCRE2", path: "Sources/c/CPCRE2", pkgConfig: "libpcre2-8",
+            providers: [.apt(["libpcre2-dev"])]),
         .target(name: "CHTTP", path: "Sources/c/CHTTP", linkerSettings: parser),
         .target(name: "CCurl", path: "Sources/c/CCurl"),
         .target(name: "CChecksum", path: "Sources/c/CChecksum"),
@@ -175,6 +181,7 @@ let package = Package(
         library(
             "host/ObjectStorage", ["Fetch", "Daemon", "EventLoop", "TLS", "XML", "CTLS", "Base"]),
         library("host/SystemdBus", ["CSystemd", "EventLoop"]),
+        library("host/SystemJournal", ["CJournal"]),
         library("host/Daemon", ["CLinux", "EventLoop", "TLS", "Base"]),
         library(
             "host/DaemonMain",
@@ -252,6 +259,13 @@ let package = Package(
             [
                 "Readiness", "ImageCatalog", "Containers", "IngressModel", "VolumeControl",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
+                "Logs", "Wire", "Base",
+            ]),
+        library(
+            "cluster/ProjectOperations",
+            [
+                "Projects", "Plans", "UserOperations", "ClusterOperations", "VolumeControl",
+                "Volumes", "Tickets", "Records", "ClusterModel", "UnitFiles", "Client", "EventLoop",
                 "Wire", "Base",
             ]),
         library(
@@ -265,11 +279,14 @@ let package = Package(
             ]),
         library("cluster/Tunnels", ["Client", "RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
+        library("cluster/Logs", ["CPCRE2", "UnitFiles", "Wire", "Base"]),
+        library(
+            "cluster/Usage", ["ClusterModel", "Volumes", "UnitFiles", "Prometheus", "Wire", "Base"]),
         library(
             "cluster/UserOperations",
             [
                 "Client", "ClusterModel", "ClusterOperations", "EventLoop", "Records", "Tickets",
-                "Timeline", "UnitFiles", "Wire", "Base",
+                "Timeline", "Logs", "Usage", "UnitFiles", "Wire", "Base",
             ]),
         library(
             "cluster/UpdateOperations",
@@ -344,7 +361,7 @@ let package = Package(
         program(
             "discovery/martlet-discovery",
             [
-                "Ingress", "IngressKeys", "IngressModel",
+                "Ingress", "IngressKeys", "IngressModel", "CLinux",
                 "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
                 "Names", "DNS", "ServiceRegistration", "SystemdBus", "Probes", "KeysAPI",
@@ -397,7 +414,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "ServiceRegistration",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
-                "Diagnostics", "Tunnels",
+                "Diagnostics", "Tunnels", "Logs", "SystemJournal", "Usage",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -410,7 +427,7 @@ let package = Package(
             "update/Dashboard",
             [
                 "Problems", "ClusterModel", "Timeline", "OmahaServer", "Volumes", "UnitFiles",
-                "Patches", "Wire", "Base",
+                "Patches", "Projects", "IngressModel", "NetworkModel", "Wire", "Base",
             ]),
         library(
             "update/UpdateConfig",
@@ -433,6 +450,7 @@ let package = Package(
                 "RolloutEngine", "Records", "UpdateOperations", "UserOperations", "ClusterModel",
                 "ClusterOperations", "Dashboard", "Timeline", "ReleaseBundle", "TLS", "CTLS",
                 "UnitFiles", "OmahaServer", "Omaha", "DaemonMain", "Daemon", "Prometheus", "Client",
+                "ProjectOperations", "Projects", "Logs", "Usage", "Tickets",
                 "Tunnels", "HTTP", "EventLoop", "Wire", "Roff", "Base", argumentParser,
             ]),
         // provision
@@ -484,8 +502,7 @@ let package = Package(
             [
                 "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover",
                 "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
-                "Daemon",
-                "Tickets",
+                "Daemon", "Tickets", "Logs", "Compose",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
                 "Client", "RPC", "EventLoop", "Wire", "Base", argumentParser,
@@ -517,13 +534,15 @@ let package = Package(
                 "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
                 "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
                 "Placement", "Records", "Templates", "Tickets", "UnitFiles", "Volumes", "Client",
+                "Logs",
                 "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ComposeCommands",
             [
                 "Compose", "Projects", "ImageCatalog", "Records", "Problems", "Plans", "Tickets",
-                "VolumeControl", "VolumeFiles", "Volumes",
+                "VolumeControl", "VolumeFiles", "Volumes", "ProjectOperations", "UserOperations",
+                "Logs", "Usage",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
                 "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
@@ -704,7 +723,9 @@ let package = Package(
         tests(
             "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),
         tests("TunnelsTests", ["Tunnels", "Client", "EventLoop", "Wire", "Base"]),
-        tests("TicketsTests", ["Tickets", "UnitFiles", "Wire", "Base"]),
+        tests(
+            "TicketsTests",
+            ["Tickets", "Logs", "Usage", "Prometheus", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("FleetTests", ["Fleet", "ClusterModel", "UnitFiles", "Wire", "Base"]),
         tests("CloudConfigTests", ["CloudConfig", "Base"], resources: ["Cases", "Fixtures"]),
         tests("PlatformDataTests", ["PlatformData", "CloudConfig"], resources: ["Cases"]),
@@ -727,7 +748,7 @@ let package = Package(
                 "UnitFiles", "CommandBase", "StoreCommands", "BackupCommands", "UnitCommands",
                 "ServiceCommands", "UpdateCommands", "Client", "RPC", "EventLoop", "TLS", "Wire",
                 "Base", "Roff", "Join", "Archive", "Backups", "Disk", "Passwords", "Salvage",
-                "Secrets", "BackupOperations", "ComposeCommands", argumentParser,
+                "Secrets", "BackupOperations", "ComposeCommands", "ClusterQueries", argumentParser,
             ],
             resources: ["Golden"]),
         tests("DiagnosticsTests", ["Diagnostics", "EventLoop", "Wire", "Base"]),

@@ -22,6 +22,15 @@ package enum UnitLookup {
         try name(word, session) { (try? view.requireUnit($0)) != nil }
     }
 
+    /// Each name that the word can mean. A service changes from one to the other with its replicas.
+    package static func forms(of word: String, _ session: CommandContext) throws(CommandError)
+        -> [UnitName]
+    {
+        let name = try session.unitName(word)
+        return [name]
+            + (isBare(word, name) ? [try? session.unitName(word + "@")] : []).compactMap { $0 }
+    }
+
     /// The instances of a template, or else the unit itself.
     package static func instances(of name: UnitName, in view: ClusterView) -> [UnitName] {
         guard name.isTemplate else { return [name] }

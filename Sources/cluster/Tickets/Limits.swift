@@ -19,6 +19,8 @@ package enum Limits {
     package static let detachment = Instant.Span.seconds(1)
     /// Calls that are open at once on one machine. A further one is refused.
     package static let calls = 64
+    /// The same for forwarded connections, each of which is a process.
+    package static let connections = 100
     /// Bytes of input that are under way to a command.
     package static let input = 256 * 1024
     /// Bytes of output in one frame.

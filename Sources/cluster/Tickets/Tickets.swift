@@ -23,7 +23,11 @@ package import Wire
 
 /// Where a ticket lies, and so what it is for.
 package struct Ticket: Equatable, Sendable {
-    /// What is done with a unit's container. All but `attach` take its path as their argument.
+    /// The shell command with which a member backs up. Without HOME it reads the machine's config file,
+    /// and not one of root's own.
+    package static let backupCommand = ["env", "-u", "HOME", "martlet", "backup", "run"]
+
+    /// What is done with a unit's container. The one argument is a path, or the port for `connect`.
     package enum ContainerAction: String, Sendable {
         /// Starts the container of a `martlet compose run`, with the session's input and output.
         case attach
@@ -33,10 +37,14 @@ package struct Ticket: Equatable, Sendable {
         case read
         /// Unpacks a tar archive into a directory.
         case write
+        /// Relays the session's input and output to a TCP port. A plain unit takes this too.
+        case connect
     }
 
     package enum Purpose: Equatable, Sendable {
         case journal(UnitName)
+        /// The key lies among those of the namespace's `journal`.
+        case namespaceJournal(String)
         case exec(UnitName)
         case shell
         /// A command beside a unit's main process, outside its container. The container's runtime
@@ -51,6 +59,7 @@ package struct Ticket: Equatable, Sendable {
         fileprivate func keyParts(on machine: String) -> [String] {
             switch self {
             case .journal(let unit): ["journal", unit.description, machine]
+            case .namespaceJournal(let namespace): ["journal", "\(namespace):", machine]
             case .exec(let unit): ["exec", unit.description, machine]
             case .shell: ["shell", machine]
             case .execOnHost(let unit): ["shell", machine, unit.description]
@@ -81,11 +90,14 @@ package struct Ticket: Equatable, Sendable {
         let unit = { (word: String) in
             (try? UnitName(word)).flatMap { $0.description == word ? $0 : nil }
         }
+        let namespace = words[1].hasSuffix(":") ? unit(words[1] + "a.service")?.namespace : nil
         let found: Purpose? =
             switch (words[0], words.count) {
+            case ("journal", 4) where words[1].hasSuffix(":"):
+                namespace.map { .namespaceJournal(String($0)) }
             case ("journal", 4): unit(words[1]).map(Purpose.journal)
             case ("exec", 4) where words[1].hasSuffix(":"):
-                unit(words[1] + "image.service")?.namespace.map { .pull(String($0)) }
+                namespace.map { .pull(String($0)) }
             case ("exec", 4): unit(words[1]).map(Purpose.exec)
             case ("exec", 5):
                 ContainerAction(rawValue: words[3]).flatMap { action in
@@ -142,7 +154,8 @@ extension CallTicket {
         return nil
     }
 
-    /// What journalctl is asked, for a unit of the machine or of a user.
+    /// What journalctl is asked for a client of an earlier release, about a unit of the machine or of a
+    /// user.
     package func journal(of unit: UnitName, isUsers: Bool) -> [String] {
         var words = [
             "--quiet", "--no-pager", "--lines=\(min(lines, Limits.lines))",

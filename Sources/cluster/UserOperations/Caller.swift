@@ -1,4 +1,5 @@
 package import Client
+internal import ClusterModel
 package import Wire
 
 /// A user on whose behalf an operation runs. The store authorizes each call of `client`.
@@ -32,5 +33,38 @@ package struct Caller {
     ) {
         (self.client, self.policy, self.origin) = (client, policy, origin)
         (self.verb, self.note) = (verb, note)
+    }
+
+    /// The user's name for the timeline and a project's history.
+    package func requester(then: @escaping Completion<String>) {
+        client.accessStatus(
+            policy,
+            then: onSuccess(of: "ask who calls", else: then) {
+                then(.success(origin.requester($0)))
+            })
+    }
+
+    /// Whether the user may perform the operation. The store checks that, although the comparison never
+    /// holds.
+    package func isPermitted(
+        _ operation: Operation, _ what: String, then: @escaping Completion<Bool>
+    ) {
+        let finish = { (failure: ClientFailure?) in
+            guard let failure, failure.code != .notPermitted else {
+                return then(.success(failure == nil))
+            }
+            then(.failure(.call(what, failure)))
+        }
+        if case .range(var range)? = operation.operation {
+            range.countOnly = true
+            client.range(range, policy) {
+                if case .failure(let error) = $0 { finish(error) } else { finish(nil) }
+            }
+            return
+        }
+        let never = Compare(target: .mod, key: SystemKeys.machines, number: -1)
+        client.transact(TxnRequest(compare: [never], success: [operation]), policy) {
+            if case .failure(let error) = $0 { finish(error) } else { finish(nil) }
+        }
     }
 }

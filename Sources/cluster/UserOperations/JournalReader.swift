@@ -3,143 +3,218 @@ internal import Client
 package import ClusterModel
 internal import ClusterOperations
 internal import EventLoop
-internal import Tickets
-package import UnitFiles
+package import Logs
+internal import UnitFiles
 package import Wire
 
-/// Reads a unit's logs from the machines that run it.
+/// Reads logs from all machines that may have some, and merges them by time.
 package final class JournalReader {
-    private struct Place: Hashable {
-        var unit: String
-        var machine: String
+    package enum Machines: Equatable {
+        /// Units move, and their logs stay.
+        case all
+        /// Those that have one of the units now, or had the last run of a job.
+        case current
+        case named(String)
     }
+
+    /// A machine whose lines are missing.
+    package struct Gap {
+        package let machine: String
+        package let error: OperationError
+        /// It has one of the units, or was named.
+        package let isNeeded: Bool
+        /// It is asked again.
+        package let isTemporary: Bool
+
+        /// Follows the error's message.
+        package var outlook: String {
+            isTemporary ? "its lines follow when it is back" : "its lines are missing"
+        }
+    }
+
+    /// Gets the lines in their order.
+    package var onLines: ([LogLine]) -> Void = { _ in }
+    package var onGap: (Gap) -> Void = { _ in }
+    package var onFailure: (OperationError) -> Void = { _ in }
+    /// Called once, after the past lines.
+    package var onPresent: () -> Void = {}
+    /// The error that would be the same on every machine. It ends the reading.
+    package private(set) var failure: OperationError?
+    /// Whether the cluster or any journal knows one of the units.
+    package private(set) var hasFoundUnits = false
+    package private(set) var isPresent = false
 
     private let caller: Caller
-    private let name: UnitName
+    private let sources: [LogSource]
     private let ticket: CallTicket
-    private let onLine: ([UInt8]) -> Void
-    private var open: [Place: TicketedCall] = [:]
-    /// When each finished or lost call ended, in microseconds since 1970.
-    private var left: [Place: UInt64] = [:]
-    private var parts: [Place: [UInt8]] = [:]
-    private var pauses: [Place: Instant] = [:]
-    /// The failures that are not retried.
-    package private(set) var failures: [OperationError] = []
-    package var onFailure: (OperationError) -> Void = { _ in }
-    private var isFirst = true
+    private let machines: Machines
+    private var merge: LogMerge
+    private var streams: [JournalStream] = []
+    private var missing: Set<String> = []
     private var mirror: ClusterMirror?
-    private var timer: Timer?
+    private var view = ClusterView()
+    private var timers: (review: Timer, flush: Timer)?
+    /// In microseconds since 1970.
+    private let began = Loop.wallClock.nanoseconds / 1_000
 
-    /// `onLine` gets whole lines.
+    /// What a view needs besides `RecordKind.scheduling`, to name the machines that are offline.
+    package static let kinds: [RecordKind] = [.jobs, .updates, .provisioning]
+
     package init(
-        _ caller: Caller, _ name: UnitName, _ ticket: CallTicket,
-        onLine: @escaping ([UInt8]) -> Void
+        _ caller: Caller, _ sources: [LogSource], _ ticket: CallTicket, on machines: Machines
     ) {
-        (self.caller, self.name, self.ticket, self.onLine) = (caller, name, ticket, onLine)
+        (self.caller, self.sources, self.ticket, self.machines) = (
+            caller, sources, ticket, machines
+        )
+        merge = LogMerge(tail: ticket.lines == Logs::Limits.allLines ? nil : Int(ticket.lines))
     }
 
-    package var isDone: Bool { open.isEmpty }
+    package var isDone: Bool { failure != nil || isPresent && !ticket.follow }
 
-    /// Calls each of the unit's machines that has no call yet. A template stands for its instances.
-    /// A finished job is read on the machine of its last attempt.
-    package func connect(at view: ClusterView, on machine: String? = nil) {
-        for unit in units(view) {
-            let machines = machine.map { [$0] } ?? view.currentLocations(unit).map(\.machine)
-            for machine in machines { begin(Place(unit: unit, machine: machine), view) }
-        }
-        for result in view.jobResults(of: name.description)
-        where view.currentLocations(result.unit).isEmpty {
-            // With --follow, an offline machine must not end the wait for the next run.
-            if ticket.follow, machine == nil, view.machines[result.machine] == nil { continue }
-            begin(Place(unit: result.unit, machine: machine ?? result.machine), view)
-        }
-        isFirst = false
+    /// With `follow` in the ticket, it goes on through moves and reboots until `close`. `namespace`
+    /// is the part of the cluster that the user may watch; nil stands for all.
+    package func start(at view: ClusterView, in namespace: String? = nil) {
+        let loop = caller.client.loop
+        timers = (
+            Timer(on: loop) { [weak self] _ in self?.review() },
+            Timer(on: loop) { [weak self] _ in self?.flush() }
+        )
+        timers?.review.start(every: Limits.journalPause)
+        timers?.flush.start(after: .milliseconds(0))
+        self.view = view
+        hasFoundUnits = view.desiredStates.keys.contains(where: includes)
+        connect(isFirst: true)
+        guard ticket.follow else { return }
+        mirror = ClusterMirror(
+            caller.client, RecordKind.scheduling, optional: [.jobs], in: namespace)
     }
 
-    /// After `connect`, follows the unit to other machines and restores lost calls, until `close`.
-    package func follow(in namespace: String?, on machine: String? = nil) {
-        let reconnect = { [weak self] in
-            guard let self, let mirror, mirror.isLoaded else { return }
-            connect(at: mirror.view, on: machine)
+    private func includes(_ unit: String) -> Bool { sources.contains { $0.includes(unit) } }
+
+    /// The units that each machine has, or had for the last run of a job.
+    private var present: [String: [String]] {
+        let placed = view.locations.filter { includes($0.key) }.flatMap { unit, places in
+            places.map { (machine: $0.machine, unit: unit) }
         }
-        mirror = ClusterMirror(caller.client, RecordKind.scheduling, in: namespace)
-        mirror?.onNotice = { _ in reconnect() }
-        timer = Timer(on: caller.client.loop) { _ in reconnect() }
-        timer?.start(every: Limits.journalPause)
+        let ended = view.jobs.keys.flatMap(view.jobResults).filter { includes($0.unit) }
+            .map { (machine: $0.machine, unit: $0.unit) }
+        return Dictionary(grouping: placed + ended, by: \.machine).mapValues {
+            Set($0.map(\.unit)).sorted()
+        }
     }
 
-    private func fail(_ error: OperationError) {
-        failures.append(error)
-        onFailure(error)
+    private func connect(isFirst: Bool) {
+        let present = present
+        let names: [String] =
+            switch machines {
+            case .named(let name): [name]
+            case .all where isFirst: Set(view.machineNames).union(present.keys).sorted()
+            case .all, .current: present.keys.sorted()
+            }
+        hasFoundUnits = hasFoundUnits || !present.isEmpty
+        for name in names {
+            let isNeeded = present[name] != nil || machines == .named(name)
+            guard let record = view.machines[name] else {
+                report(.failed("machine '\(name)' is offline"), of: name, isNeeded: isNeeded)
+                continue
+            }
+            // A machine that schedules only has no port, and no logs.
+            guard isNeeded || !record.listen.isEmpty else { continue }
+            for source in sources(for: record, present[name] ?? []) {
+                let stream =
+                    streams.first { $0.machine == name && $0.source == source }
+                    ?? addStream(source, on: name, isAwaited: isFirst)
+                stream.isNeeded = stream.isNeeded || isNeeded
+            }
+            if isFirst, !record.takesServiceCalls, machines == .all {
+                caller.note(
+                    "machine '\(name)' runs an earlier release, and shows only the logs of the "
+                        + "containers that it has now")
+            }
+        }
+        for stream in streams { stream.resume(in: view) }
     }
 
-    private func units(_ view: ClusterView) -> [String] {
-        guard name.isTemplate else { return [name.description] }
-        return view.units.filter { (try? UnitName($0))?.template == name }
+    /// An earlier release reads one unit at a time.
+    private func sources(for machine: MachineRecord, _ units: [String]) -> [LogSource] {
+        guard !machine.takesServiceCalls else { return sources }
+        let named = sources.filter {
+            if case .unit(let name) = $0 { !name.isTemplate } else { false }
+        }
+        let placed = units.compactMap { UnitName(exactly: $0).map(LogSource.unit) }
+        return named + placed.filter { !named.contains($0) }
     }
 
-    private func begin(_ place: Place, _ view: ClusterView) {
-        guard open[place] == nil, ticket.follow || left[place] == nil,
-            caller.client.loop.now >= pauses[place] ?? .zero, let unit = try? UnitName(place.unit)
-        else { return }
-        let address: Address
-        do throws(RequestError) {
-            address = try view.agentAddress(of: place.machine)
-        } catch {
-            if !ticket.follow || isFirst { fail(.request(error)) }
-            if ticket.follow { pauses[place] = caller.client.loop.now + Limits.journalPause }
-            return
-        }
-        var request = ticket
-        // Earlier entries have been read on another machine, or before the connection was lost.
-        if let since = left[place] ?? (isFirst ? nil : began) {
-            request.sinceUs = since
-            request.lines = Tickets.Limits.lines
-        }
-        open[place] = TicketedCall(
-            caller.client, to: address, .journal(unit), on: place.machine, request,
-            onOutput: { [weak self] in self?.receive($0, place) },
-            then: { [weak self] in self?.ended($0, place, address) })
-    }
-
-    private let began = JournalReader.now
-    private static var now: UInt64 { Loop.wallClock.nanoseconds / 1_000 }
-
-    private func receive(_ output: MachineOutput, _ place: Place) {
-        if !output.errors.isEmpty {
-            caller.note(
-                "machine '\(place.machine)': "
-                    + TerminalText.escape(Array(output.errors.prefix { $0 != 0x0A })))
-        }
-        // Lines of several machines do not mix.
-        guard let end = output.output.lastIndex(of: 0x0A) else {
-            parts[place, default: []] += output.output
-            return
-        }
-        let start = parts.updateValue(Array(output.output[(end + 1)...]), forKey: place) ?? []
-        onLine(start + output.output[...end])
-    }
-
-    private func ended(_ outcome: Result<UInt32, ClientFailure>, _ place: Place, _ address: Address)
+    private func addStream(_ source: LogSource, on machine: String, isAwaited: Bool)
+        -> JournalStream
     {
-        open[place] = nil
-        left[place] = JournalReader.now
-        pauses[place] = caller.client.loop.now + Limits.journalPause
-        guard case .failure(let failure) = outcome, failure != .cancelled else { return }
-        let error = OperationError.agent(
-            "read the logs of '\(place.unit)' on '\(place.machine)'", on: place.machine, address,
-            failure)
-        if ticket.follow, failure.code == nil {
-            caller.note("\(error.message); retrying")
-        } else {
-            fail(error)
+        var ticket = ticket
+        if !isAwaited {
+            (ticket.sinceUs, ticket.lines) = (max(ticket.sinceUs, began), Logs::Limits.allLines)
         }
+        let stream = JournalStream(
+            caller.client, source, on: machine, ticket, id: merge.addStream(isAwaited: isAwaited))
+        stream.onEvent = { [weak self, unowned stream] in self?.handle($0, of: stream) }
+        streams.append(stream)
+        return stream
+    }
+
+    private func handle(_ event: JournalStream.Event, of stream: JournalStream) {
+        switch event {
+        case .entry(let entry):
+            hasFoundUnits = true
+            merge.add(LogLine(entry, on: stream.machine), to: stream.id)
+        case .present(let hasUnits):
+            hasFoundUnits = hasFoundUnits || hasUnits
+            merge.release(stream.id)
+            if missing.remove(stream.machine) != nil {
+                caller.note("machine '\(stream.machine)' answers again")
+            }
+        case .failed(let error):
+            merge.release(stream.id)
+            report(error, of: stream.machine, isNeeded: stream.isNeeded, isFinal: stream.isBroken)
+        case .refused(let error):
+            guard failure == nil else { return }
+            failure = error
+            onFailure(error)
+        }
+        guard timers?.flush.isActive == false else { return }
+        // New lines wait a moment for those of other machines.
+        timers?.flush.start(after: isPresent ? Limits.journalWindow : .milliseconds(0))
+    }
+
+    private func report(
+        _ error: OperationError, of machine: String, isNeeded: Bool, isFinal: Bool = false
+    ) {
+        guard missing.insert(machine).inserted || isFinal else { return }
+        onGap(
+            Gap(
+                machine: machine, error: error, isNeeded: isNeeded,
+                isTemporary: ticket.follow && isNeeded && !isFinal))
+    }
+
+    private func review() {
+        guard ticket.follow, failure == nil else { return }
+        // A machine that is slow to answer does not hold up the new lines of the others.
+        for stream in streams where stream.isOverdue { merge.release(stream.id) }
+        if let mirror, mirror.isLoaded { view = mirror.view }
+        connect(isFirst: false)
+        flush()
+    }
+
+    private func flush() {
+        let lines = merge.take()
+        if !lines.isEmpty { onLines(lines) }
+        for stream in streams where !merge.isAhead(stream.id) { stream.requestMore() }
+        guard !merge.isWaiting, !isPresent else { return }
+        isPresent = true
+        onPresent()
     }
 
     package func close() {
-        for call in open.values { call.cancel() }
-        open = [:]
+        for stream in exchange(&streams, with: []) { stream.close() }
         mirror.take()?.close()
-        timer.take()?.close()
+        timers?.review.close()
+        timers.take()?.flush.close()
     }
 }

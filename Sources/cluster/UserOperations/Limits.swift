@@ -10,4 +10,11 @@ package enum Limits {
     static let ticketTimeout = Instant.Span.seconds(5)
     /// The pause before a machine is asked for a unit's logs again.
     static let journalPause = Instant.Span.seconds(1)
+    /// How long followed logs wait for a machine to begin, and a new line for those of other machines.
+    static let journalStart = Instant.Span.seconds(2)
+    static let journalWindow = Instant.Span.milliseconds(100)
+    /// Bytes of a command's standard error that are kept for a message.
+    package static let errorText = 2_048
+    /// A machine takes a second to measure.
+    static let usageTimeout = Instant.Span.seconds(8)
 }

@@ -18,6 +18,8 @@ package final class TicketedCall {
     /// Set when the first output arrives.
     package private(set) var call: MachineCall?
     private var pending: MachineCall?
+    /// Whether the store has taken the ticket, so that a failure is the machine's.
+    package var hasTicket: Bool { pending != nil }
     package var onStart: () -> Void = {}
     /// See `MachineConnection.call`. Set it before the loop runs.
     package var holdsCredit = false
@@ -80,6 +82,13 @@ package final class TicketedCall {
         let completion = then.take()
         client.loop.nextTurn { [closing = connection] in closing.close() }
         completion?(outcome)
+    }
+
+    /// Why a command has failed, as one line from its standard error.
+    package static func reason(_ errors: [UInt8], code: UInt32) -> String {
+        let lines = String(decoding: errors, as: UTF8.self).split(whereSeparator: \.isNewline)
+        let text = lines.map { $0.trimmingPrefix("martlet: ") }.joined(separator: "; ")
+        return text.isEmpty ? "it exited with \(code)" : TerminalText.escape(text)
     }
 
     /// Cancels the call, which hangs up the remote command.

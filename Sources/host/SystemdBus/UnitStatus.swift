@@ -19,6 +19,9 @@ extension SystemdBus {
         package var statusErrno: Int32 = 0
         /// The path of the unit's cgroup; empty if it has none.
         package var controlGroup = ""
+        /// `MemoryMax=` in bytes, and `CPUQuota=` in microseconds per second; 0 for no limit.
+        package var memoryMax: UInt64 = 0
+        package var cpuQuota: UInt64 = 0
         /// Whether the last start was skipped because a `Condition…=` did not hold.
         package var isConditionUnmet = false
         /// The units in `Requires=`, `Requisite=` and `BindsTo=`.
@@ -89,6 +92,8 @@ extension SystemdBus.UnitStatus {
             case "SubState": sub = reply.variant() ?? ""
             case "Result": result = reply.variant() ?? ""
             case "ControlGroup": controlGroup = reply.variant() ?? ""
+            case "MemoryMax": memoryMax = UInt64(clamping: reply.number("t") ?? 0)
+            case "CPUQuotaPerSecUSec": cpuQuota = UInt64(clamping: reply.number("t") ?? 0)
             case "StatusText": statusText = reply.variant() ?? ""
             case "StatusErrno": statusErrno = integer("i")
             case "MainPID": mainProcess = integer("u")

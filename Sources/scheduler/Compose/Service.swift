@@ -35,7 +35,7 @@ struct Service {
     init(_ name: String, _ node: Node) throws {
         try ServiceKeys.check(node)
         (self.name, self.node) = (name, node)
-        label = name.unicodeScalars.split(separator: ".").map(\.string).joined(separator: "-")
+        label = ComposeProject.label(of: name)
         guard Service.isLabel(label) else {
             throw node.error(
                 "invalid service name '\(name)': use up to \(Limits.name) letters, digits, '_' and "
@@ -148,5 +148,12 @@ struct Service {
                     + "may be on any machine; add it as a service")
         }
         return owner.name
+    }
+}
+
+extension ComposeProject {
+    /// What a service's unit is named after.
+    package static func label(of service: String) -> String {
+        service.unicodeScalars.split(separator: ".").map(\.string).joined(separator: "-")
     }
 }

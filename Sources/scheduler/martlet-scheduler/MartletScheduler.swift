@@ -63,6 +63,7 @@ struct MartletScheduler: DaemonCommand {
 
     static func main() {
         if let code = ExecSupervisor.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
+        if let code = JournalHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         if let code = VolumeHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         if let code = MountHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         runMain()

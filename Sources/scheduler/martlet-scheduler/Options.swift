@@ -36,7 +36,8 @@ struct Options {
             memory: UInt64(clamping: config.memory ?? ThisMachine.memory / 10 * 9),
             version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true,
             copiesVolumes: !flags.user, keepsMounts: !flags.user,
-            architecture: ImageLoad.architecture, takesContainerCalls: !flags.user)
+            architecture: ImageLoad.architecture, takesContainerCalls: !flags.user,
+            takesServiceCalls: true)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

@@ -2,9 +2,10 @@ package import ArgumentParser
 internal import Base
 internal import Client
 internal import ClusterModel
-internal import ClusterQueries
+package import ClusterQueries
 package import CommandBase
 internal import EventLoop
+internal import Logs
 internal import Records
 internal import Tickets
 internal import UnitFiles
@@ -21,30 +22,24 @@ package struct UnitJournalVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "journal", "Show the logs of a unit from the machines that run it.",
+            "journal", "Show a unit's journal, with systemd's lines, from all machines.",
             more: """
-                With --follow, new entries are printed until Ctrl-C, even if the unit moves to \
-                another machine. With --json, each entry is one object with the journal's fields.
+                It shows the last 10 lines of each instance, also of those that have moved or are \
+                gone. With --json, each entry is one object with the journal's fields.
                 """)
     }
     @Argument(help: "The name of the unit or template.") package var unit: String
-    @Flag(name: .shortAndLong, help: "Keep printing new log entries.")
-    package var follow = false
-    @Option(name: [.customShort("n"), .long], help: "The number of recent log lines to show.")
-    package var lines: UInt32 = 10
-    @Option(help: "Read the logs on this machine, even if the unit no longer runs there.")
-    package var machine: String?
+    @OptionGroup package var options: LogOptions
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let view = try session.clusterSnapshot(with: [.jobs])
-        let name = try session.resolveUnit(unit, view)
-        let printer = JournalPrinter(lines: lines, follow: follow, session)
-        guard try !printer.print([name], view, in: session.namespace, on: machine) else { return }
-        throw .failed(
-            "\(view.stateSummary(of: name.description)). "
-                + "Use --machine to read its logs on a machine where it ran")
+        let printer = try JournalPrinter(options, .journal, session)
+        let scope = try session.scope(of: [try session.unitName(unit)])
+        let view = try session.clusterSnapshot(of: scope, with: JournalPrinter.kinds)
+        let sources = try UnitLookup.forms(of: unit, session).map(LogSource.unit)
+        guard try !printer.print(sources, view, in: scope) else { return }
+        _ = try session.resolveUnit(unit, view)
     }
 }
 

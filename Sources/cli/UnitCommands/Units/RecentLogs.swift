@@ -3,23 +3,26 @@ internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
+internal import Logs
 internal import UnitFiles
 internal import UserOperations
 internal import Wire
 
 extension CommandContext {
-    /// A unit's most recent log lines from each of its machines that accepts remote calls.
+    /// A unit's most recent log lines, from those of its machines that accept remote calls.
     func lastLines(_ name: UnitName, _ count: UInt32, _ view: ClusterView) throws(CommandError)
         -> [String]
     {
-        var text: [UInt8] = []
+        var lines: [String] = []
         let reader = JournalReader(
-            try OperationRunner(self).caller(), name, CallTicket(lines: count)
-        ) { text += $0 }
+            try OperationRunner(self).caller(), [.unit(name)],
+            CallTicket(lines: count, journal: JournalRequest(withSystem: true)), on: .current)
         defer { reader.close() }
-        reader.connect(at: view)
+        reader.onLines = { lines += $0.flatMap(\.journalTexts) }
+        reader.onGap = { [self] in note(CommandError($0.error, self).message) }
+        reader.start(at: view)
         _ = loop.run(for: CommandBase.Limits.memberTimeout) { reader.isDone }
-        for failure in reader.failures { note(CommandError(failure, self).message) }
-        return String(decoding: text, as: UTF8.self).split(separator: "\n").map(String.init)
+        if let failure = reader.failure { note(CommandError(failure, self).message) }
+        return lines
     }
 }

@@ -11,6 +11,7 @@ enum ContainerCall {
     /// Returns the exit code.
     static func run(_ action: Ticket.ContainerAction, _ target: ExecTarget) -> Int32 {
         guard action != .attach else { return OneOffClient(supervisor: target.process).run() }
+        guard action != .connect else { return PortRelay.run(to: target.command[0], of: target) }
         guard let container = target.container else {
             return ExecTarget.fail("the unit has no running container", 1)
         }
@@ -23,7 +24,7 @@ enum ContainerCall {
             }
         case .write:
             return Census.excusing(container.mountSources) { unpack(at: "\(container.id):\(path)") }
-        case .stat, .attach:
+        case .stat, .attach, .connect:
             do {
                 let kind = try container.kind(of: path)
                 try FileDescriptor(borrowing: 1).writeAll(Array(kind.rawValue.utf8))

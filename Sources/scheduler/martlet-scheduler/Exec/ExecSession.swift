@@ -15,6 +15,8 @@ final class ExecSession {
     let method: Wire.Method
     /// Describes the session in the log: "exec in 'web.service'".
     let summary: String
+    /// It is a connection of `martlet port-forward`.
+    var isForwarded = false
     private let loop: Loop
     private var outputs: [EventLoop.Stream] = []
     private var input: EventLoop.Stream?

@@ -8,17 +8,19 @@ import SystemdBus
 import TLS
 import Tickets
 import UnitFiles
+import VolumeFiles
 import Wire
 
 /// Serves this machine's RPC port: logs, exec sessions and shells for clients with a ticket, the
-/// machine's status for any client, tunnels for users, the blobs of pushed images, and its
-/// diagnostics for `root`.
+/// machine's status for any client, its units' usage and tunnels for users, the blobs of pushed
+/// images, and its diagnostics for `root`.
 final class MachineServer {
     /// The cluster has refused this machine. It then gives no name, so that its units are rescheduled.
     var isRefused = false
     /// Nil on a machine that runs no units.
     var blobs: BlobServer?
     var volumes: VolumeShell?
+    var usage: UsageSampler?
     private let client: Client
     private let options: Options
     private let log: Log
@@ -113,11 +115,7 @@ final class MachineServer {
         do throws(MessageFault) {
             switch header.method {
             case .machineStatus:
-                var status = MachineStatusResponse(of: options)
-                if isRefused { status.machine = "" }
-                connection.send(.response, stream: number, method: header.method) {
-                    status.encode(into: &$0)
-                }
+                report(try MachineStatusRequest(decoding: body), connection, header)
             case .machineReach: probe(try MachineReachRequest(decoding: body), connection, number)
             case .machineCall: open(try MachineCallRequest(decoding: body), connection, number)
             case .machineDiagnostics:
@@ -155,6 +153,25 @@ final class MachineServer {
         connection.fail(header.stream, header.method, WireError(code: code, message: why))
     }
 
+    private func report(
+        _ request: MachineStatusRequest, _ connection: Connection, _ header: FrameHeader
+    ) {
+        let answer = { [self] (usage: MachineUsage?) in
+            var status = MachineStatusResponse(of: options)
+            if isRefused { status.machine = "" }
+            status.usage = usage
+            connection.send(.response, stream: header.stream, method: header.method) {
+                status.encode(into: &$0)
+            }
+        }
+        guard let wanted = request.usage else { return answer(nil) }
+        guard server.security == nil || connection.certificate?.isForUnitsOnly == false else {
+            return reject(connection, header, .notPermitted, "usage needs a user's certificate")
+        }
+        guard let usage else { return answer(MachineUsage()) }
+        usage.report(wanted) { answer($0) }
+    }
+
     private func probe(
         _ request: MachineReachRequest, _ connection: Connection, _ number: UInt32
     ) {
@@ -185,13 +202,22 @@ final class MachineServer {
                 connection, number, .invalidArgument,
                 "the ticket is not valid for machine '\(options.machine)'")
         }
-        guard sessions.count(where: { $0.method == .machineCall }) < Tickets.Limits.calls else {
+        // A client's pool of connections must not shut out logs and exec.
+        let isForwarded = if case .container(_, .connect) = ticket.purpose { true } else { false }
+        let (limit, kind) =
+            isForwarded
+            ? (Tickets.Limits.connections, "forwarded connections")
+            : (Tickets.Limits.calls, "log and exec sessions")
+        guard
+            sessions.count(where: { $0.method == .machineCall && $0.isForwarded == isForwarded })
+                < limit
+        else {
             return rejectSession(
                 connection, number, .overloaded,
-                "too many log and exec sessions on '\(options.machine)' (limit: "
-                    + "\(Tickets.Limits.calls))")
+                "too many \(kind) on '\(options.machine)' (limit: \(limit))")
         }
         let session = addSession(connection, number, .machineCall, ticket.summary)
+        session.isForwarded = isForwarded
         client.rangeOnRequest(RangeRequest(key: request.key)) { [weak self] outcome in
             guard let self, !session.isClosed else { return }
             switch outcome {
@@ -255,8 +281,13 @@ final class MachineServer {
             "\(session.summary) requested by \(session.connection.caller)"
                 + (callTicket.arguments.first.map { ": \($0)" } ?? ""))
         switch ticket.purpose {
-        case .journal(let unit):
-            streamJournal(callTicket.journal(of: unit, isUsers: options.owner == .user), session)
+        case .journal(let unit) where callTicket.journal == nil:
+            stream(
+                "journalctl", callTicket.journal(of: unit, isUsers: options.owner == .user), session
+            )
+        case .journal, .namespaceJournal:
+            let words = JournalHelper.arguments(ticket, callTicket, isUser: options.owner == .user)
+            stream(SchedulerPrograms.own, words, session)
         case .exec(let unit):
             runner.run(callTicket, beside: unit, .enteringContainer, ticket.id, session, window)
         case .execOnHost(let unit):
@@ -281,8 +312,8 @@ final class MachineServer {
         }
     }
 
-    private func streamJournal(_ words: [String], _ session: ExecSession) {
-        var program = Child.Program("journalctl", words, output: .piped, errors: .piped)
+    private func stream(_ path: String, _ words: [String], _ session: ExecSession) {
+        var program = Child.Program(path, words, output: .piped, errors: .piped)
         program.leads = true
         do throws(LoopFailure) {
             let child = try Child.start(on: client.loop, program) { exit in
@@ -315,6 +346,7 @@ extension Ticket {
     fileprivate var summary: String {
         switch purpose {
         case .journal(let unit): "logs of '\(unit)'"
+        case .namespaceJournal(let namespace): "logs of '\(namespace):'"
         case .exec(let unit): "exec in '\(unit)'"
         case .execOnHost(let unit): "exec on the host in '\(unit)'"
         case .pull(let namespace): "pull for '\(namespace)'"

@@ -3,6 +3,7 @@ import Client
 import ClusterModel
 import EventLoop
 import Leading
+import Logs
 import UnitFiles
 import UserOperations
 import Wire
@@ -13,27 +14,33 @@ enum LogTail {
     private static let interval = Instant.Span.milliseconds(50)
     private static let (lines, lineLength) = (20, 300)
 
-    /// Yields what has arrived in time, which may be nothing.
+    /// Yields nothing unless the machine answers in time.
     static func read(
         _ query: LogQuery, _ client: Client, in cluster: ClusterView,
         then: @escaping ([String]) -> Void
     ) {
         guard let unit = UnitName(exactly: query.unit) else { return then([]) }
-        var text: [UInt8] = []
+        var found: [LogLine] = []
         let caller = Caller(client, CallPolicy(), from: .commandLine(nil), verb: "journal") { _ in }
         // With a start time, an older journalctl prints the first lines instead of the last.
-        var ticket = CallTicket(lines: 1_000, json: query.isJSON)
-        ticket.sinceUs = query.since / 1_000
-        let reader = JournalReader(caller, unit, ticket) { text += $0 }
-        reader.connect(at: cluster, on: query.machine)
+        let ticket = CallTicket(
+            lines: query.isJSON ? 1_000 : UInt32(lines), sinceUs: query.since / 1_000,
+            json: query.isJSON, journal: JournalRequest(withSystem: true))
+        let reader = JournalReader(caller, [.unit(unit)], ticket, on: .named(query.machine))
+        reader.onLines = { found += $0 }
+        reader.start(at: cluster)
         let deadline = client.loop.now + timeout
         let poll = Timer(on: client.loop) { [loop = client.loop] timer in
             guard reader.isDone || loop.now >= deadline else { return }
             timer.close()
             reader.close()
-            let all = text.split(separator: 0x0A)
-            let kept = query.isJSON ? all : all.suffix(lines).map { $0.prefix(lineLength) }
-            then(kept.map { String(decoding: $0, as: UTF8.self) })
+            then(
+                query.isJSON
+                    ? found.map { String(decoding: $0.entry.json, as: UTF8.self) }
+                    : found.flatMap(\.journalTexts).suffix(lines).map {
+                        String($0.prefix(lineLength))
+                    }
+            )
         }
         poll.start(every: interval)
     }

@@ -1,0 +1,2 @@
+// libsystemd, for reading the journal.
+#include <systemd/sd-journal.h>
