@@ -16,7 +16,8 @@ extension Application {
         return [
             shown ?? "-", state + (code ?? ""), "\(healthy)/\(desired)", "\(restarts)",
             age.map { Formatting.time(seconds: $0) } ?? "-",
-            update.map { "update: \($0)" } ?? job?.summary ?? "",
+            update.map { "update: \($0)" } ?? job?.summary ?? lastExit.map { "last exit: \($0)" }
+                ?? "",
         ]
     }
 }

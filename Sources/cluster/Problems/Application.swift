@@ -12,6 +12,8 @@ package struct Application: Equatable, Sendable {
     /// For a job, the instances that should run now.
     package fileprivate(set) var desired = 0
     package fileprivate(set) var restarts = 0
+    /// Why one of its instances was last restarted, or why its run has failed.
+    package fileprivate(set) var lastExit: String?
     /// Since when its oldest instance has been healthy. It counts from 1970.
     package fileprivate(set) var since: Instant?
     /// Its worst condition, such as "crash-loop", or for a job the result of its last run.
@@ -31,6 +33,7 @@ package struct Application: Equatable, Sendable {
             "healthy": .count(healthy), "desired": .count(desired), "restarts": .count(restarts),
             "since": .time(since), "update": update.map(JSON.string) ?? .null,
             "job": .bool(job != nil), "last_run": .time(job?.last), "next_run": .time(job?.next),
+            "last_exit": lastExit.map(JSON.string) ?? .null,
             "exit_code": exitCode.map { .integer(Int64($0)) } ?? .null,
         ])
     }
@@ -60,6 +63,9 @@ extension ClusterView {
         application.job = jobTimes(of: name)
         application.exitCode =
             jobState(of: name) == nil ? nil : jobResults(of: name).first?.exitCode
+        application.lastExit = jobResults(of: name).first.flatMap {
+            $0.reason.isEmpty ? nil : $0.reason
+        }
         application.update = updateProgress(of: name, members)
         var seen: Set<UnitCondition> = []
         for unit in application.units {
@@ -143,6 +149,7 @@ extension Application {
     fileprivate mutating func add(_ report: UnitReport?, isHealthy: Bool) {
         guard let report else { return }
         restarts += Int(report.automaticRestarts)
+        if !report.lastExit.isEmpty { lastExit = report.lastExit }
         guard isHealthy else { return }
         healthy += 1
         since = min(since ?? .never, Instant(nanoseconds: report.since))

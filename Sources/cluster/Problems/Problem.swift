@@ -207,7 +207,7 @@ extension Instant {
 
 extension JSON {
     /// RFC 3339, or null.
-    static func time(_ time: Instant?) -> JSON {
+    package static func time(_ time: Instant?) -> JSON {
         time.map { .string(UTC.text(seconds: $0.seconds)) } ?? .null
     }
 }

@@ -103,7 +103,8 @@ extension ClusterView {
         guard backup.failure.isEmpty else {
             return Finding(
                 problem(
-                    "volume-backup", .backupFailed, data, "cannot be backed up: \(backup.failure)",
+                    "volume-backup", .backupFailed, data,
+                    "was not backed up at the last attempt: \(backup.failure)",
                     run: own))
         }
         guard now.seconds > backup.time, (now.seconds - backup.time) / 2 > backup.intervalSeconds

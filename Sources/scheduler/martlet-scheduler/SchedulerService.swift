@@ -39,7 +39,7 @@ final class SchedulerService: Service {
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
         agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
         calls.blobs = agent.map { BlobServer($0.blobs, usesTLS: keyring != nil) }
-        calls.volumes = agent?.volumes
+        (calls.volumes, calls.usage) = (agent?.volumes, agent?.usage)
         agent?.onAdmission = { [copy] admission in
             calls.isRefused = admission.isRefused
             context.report(admission.reason ?? status)
@@ -96,7 +96,10 @@ final class SchedulerService: Service {
 
     var healthFailure: String? { exclusion ?? agent?.healthFailure }
 
-    func collectMetrics(into page: inout Exposition) { dispatcher?.collectMetrics(into: &page) }
+    func collectMetrics(into page: inout Exposition) {
+        dispatcher?.collectMetrics(into: &page)
+        agent?.usage.collectMetrics(into: &page)
+    }
 
     /// Units keep running.
     func stop(then done: @escaping () -> Void) {

@@ -15,6 +15,7 @@ final class AgentShell {
     let blobs: BlobStore
     let volumes: VolumeShell
     let gates: GateShell
+    let usage: UsageSampler
     private let client: Client
     private var options: Options
     private let log: Log
@@ -26,6 +27,7 @@ final class AgentShell {
     private let records: LeasedRecords
     private let healthChecker: HealthChecker
     private let containerWatcher: ContainerWatcher
+    private let groups = UnitGroups()
     private let loadSampler: LoadSampler
     private let volumeSampler: VolumeSampler
     private let healthSampler: HealthSampler
@@ -58,7 +60,7 @@ final class AgentShell {
             if let id = client.clusterID { runner.send(.ledger(.cluster(id))) }
             runner.send(.store($0))
         }
-        bus = BusShell(on: loop, of: options.owner) { runner.send(.bus($0)) }
+        bus = BusShell(on: loop, of: options.owner, groups) { runner.send(.bus($0)) }
         let isWorker = keyring?.context.certifiedKey?.certificate.isForUnitsOnly == true
         blobs = BlobStore(client, options, isWorker: isWorker, log)
         let pushed = PushedImageSource(client, blobs, options)
@@ -67,10 +69,11 @@ final class AgentShell {
         healthChecker = HealthChecker(client, options) { runner.send(.health($0, $1)) }
         containerWatcher = ContainerWatcher(on: loop)
         loadSampler = LoadSampler(
-            on: loop, cpu: Int(record.cpu), memory: Int(clamping: record.memory)
+            on: loop, groups, cpu: Int(record.cpu), memory: Int(clamping: record.memory)
         ) {
             runner.send(.load($0))
         }
+        usage = UsageSampler(on: loop, groups, directory: options.data)
         volumeSampler = VolumeSampler(on: loop, options) { runner.send(.volumes($0)) }
         volumes = VolumeShell(client, options, volumeSampler, images, log)
         healthSampler = HealthSampler(client, keyring, dataDirectory: options.data) {
@@ -83,7 +86,7 @@ final class AgentShell {
         bus.onDaemon = healthSampler.observe
         healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }
-        for unit in saved { volumeSampler.track(unit.name, text: unit.desired.text) }
+        for unit in saved { track(unit.name, text: unit.desired.text) }
         runner.send(.start(saved: saved))
         runner.send(.ledger(.loaded(installer.ledger.load(log))))
     }
@@ -187,18 +190,24 @@ final class AgentShell {
     private func perform(_ operation: FileOperation) -> FileResult {
         memoryTrimmer.postpone()
         if case .install(let unit, let text) = operation {
-            volumeSampler.track(unit, text: text)
+            track(unit, text: text)
             let used = volumeSampler.volumes[unit] ?? []
             if let reason = volumes.departures.obstacle(to: unit, using: used) {
                 return .failed(reason)
             }
         }
-        if case .save(let unit, nil) = operation { volumeSampler.track(unit, text: nil) }
+        if case .save(let unit, nil) = operation { track(unit, text: nil) }
         do {
             return .done(try installer.perform(operation, options))
         } catch {
             return .failed("\(error)")
         }
+    }
+
+    /// `text` is nil for a unit that has left this machine.
+    private func track(_ unit: String, text: String?) {
+        volumeSampler.track(unit, text: text)
+        groups.track(unit, isPresent: text != nil)
     }
 
     private func monitor(_ unit: String, isUp: Bool, _ policy: HealthPolicy?) {
@@ -212,10 +221,9 @@ final class AgentShell {
         }
         volumeSampler.stateChanged(of: unit)
         gates.track(unit, group: nil)
-        guard isUp, unit.hasSuffix(".service") else { return loadSampler.track(unit, group: nil) }
-        bus.controlGroup(of: unit) { [loadSampler, containerWatcher, gates] in
+        guard isUp, unit.hasSuffix(".service") else { return }
+        bus.controlGroup(of: unit) { [containerWatcher, gates] in
             gates.track(unit, group: $0)
-            loadSampler.track(unit, group: $0)
             containerWatcher.set(group: $0, of: unit)
         }
     }
@@ -239,6 +247,7 @@ final class AgentShell {
         healthChecker.close()
         containerWatcher.close()
         loadSampler.close()
+        usage.close()
         volumeSampler.close()
         healthSampler.close()
         conflict.close()

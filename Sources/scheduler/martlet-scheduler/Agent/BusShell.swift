@@ -10,11 +10,16 @@ final class BusShell {
     var onDaemon: (String, SystemdBus.UnitStatus) -> Void = { _, _ in }
     private let loop: Loop
     private let owner: SystemdBus.Owner
+    private let groups: UnitGroups
     private let send: (BusEvent) -> Void
     private var bus: SystemdBus?
     private var daemonStates: [String: String] = [:]
 
-    init(on loop: Loop, of owner: SystemdBus.Owner, send: @escaping (BusEvent) -> Void) {
+    init(
+        on loop: Loop, of owner: SystemdBus.Owner, _ groups: UnitGroups,
+        send: @escaping (BusEvent) -> Void
+    ) {
+        self.groups = groups
         self.loop = loop
         self.owner = owner
         self.send = send
@@ -27,7 +32,10 @@ final class BusShell {
         case .listUnits:
             bus?.listUnits(
                 then: report { [weak self] result in
-                    for unit in (try? result.get()) ?? [] { self?.readIfDaemon(unit) }
+                    for unit in (try? result.get()) ?? [] {
+                        self?.readIfDaemon(unit)
+                        self?.findGroup(of: unit)
+                    }
                     return .listed(result.map { $0.map(UnitState.init) })
                 })
         case .reload(let purpose):
@@ -60,6 +68,13 @@ final class BusShell {
         bus?.controlGroup(of: service) { if case .success(let group?) = $0 { then(group) } }
     }
 
+    private func findGroup(of unit: SystemdBus.Unit) {
+        guard groups.observe(unit) else { return }
+        bus?.status(of: unit.name) { [groups] in
+            if case .success(let status) = $0 { groups.set(status, of: unit.name) }
+        }
+    }
+
     /// A list follows every reload, and is worth a query only if it shows a state that is new.
     private func readIfDaemon(_ unit: SystemdBus.Unit, hasChanged: Bool = false) {
         guard MachineMonitor.isDaemon(unit.name),
@@ -79,9 +94,12 @@ final class BusShell {
         do throws(SystemdBus.Failure) {
             let bus = try SystemdBus(on: loop, of: owner)
             self.bus = bus
-            bus.onUnit = { [weak self, send] in
-                self?.readIfDaemon($0, hasChanged: true)
-                send(.changed(UnitState($0)))
+            bus.onUnit = { [weak self, send, groups] unit in
+                self?.readIfDaemon(unit, hasChanged: true)
+                var state = UnitState(unit)
+                state.failure = groups.explain(unit.failure, of: unit.name)
+                self?.findGroup(of: unit)
+                send(.changed(state))
             }
             bus.onReload = { [send] in send(.changesMissed) }
             bus.onLost = { [send] in send(.lost($0)) }
@@ -101,9 +119,10 @@ final class BusShell {
             }
         bus?.runJob(
             type, job.unit, onQueued: { [send] in send(.queued(job)) },
-            then: report { result in
+            then: report { [groups] result in
                 switch result {
-                case .success(let end): .finished(job, failure: end.reason)
+                case .success(let end):
+                    .finished(job, failure: end.reason.map { groups.explain($0, of: job.unit) })
                 case .failure(let failure): .failed(job, failure)
                 }
             })

@@ -23,28 +23,8 @@ struct QuadletGenerator {
         self.isUser = isUser
     }
 
-    /// With `Type=oneshot` podman stays attached and copies the container's output to its own, which is
-    /// the journal. The log driver would write it there again. A file that decides where its output
-    /// goes, or detaches podman, is left as it is.
-    private static func loggingOnce(_ source: String) -> String {
-        let file = UnitFile(source)
-        let arguments = file.settings.filter { $0.key == "PodmanArgs" }
-            .flatMap { UnitWords($0.value).all.compactMap(\.text) }
-        let hasOwnFlag = arguments.contains { word in
-            ["--log-", "--detach", "--attach"].contains(where: word.hasPrefix)
-                || word.hasPrefix("-") && !word.hasPrefix("--")
-                    && word.contains { "ad".contains($0) }
-        }
-        let keys = ["LogDriver", "LogOpt", "StandardOutput", "StandardError"]
-        guard file.value("Service", "Type") == "oneshot", !hasOwnFlag,
-            !file.settings.contains(where: { keys.contains($0.key) })
-        else { return source }
-        // podman 4.4 has no LogDriver=.
-        return source + "[Container]\nPodmanArgs=--log-driver=none\n"
-    }
-
     func service(from submitted: String, for name: UnitName) throws -> String {
-        let source = QuadletGenerator.loggingOnce(submitted)
+        let source = submitted + (OutputMode(UnitFile(submitted))?.settings ?? "")
         guard FileStamp(of: QuadletGenerator.program) != nil else {
             throw Failure(description: "a Quadlet file needs podman 4.4 or later on the machine")
         }
