@@ -115,7 +115,8 @@ import Testing
         let pages = try ManPages.pages()
         let nouns = [
             "cluster", "machine", "compose", "run", "unit", "secret", "image", "ingress", "ps",
-            "logs", "health", "dashboard", "status", "top", "events", "webhook", "support-bundle",
+            "logs", "stats", "health", "dashboard", "status", "top", "events", "webhook",
+            "port-forward", "support-bundle",
             "update", "rollout", "provision", "release", "backup", "volume", "user", "role", "cert",
             "service", "dns", "trace", "firewall", "install", "store", "keys", "token", "template",
             "update-server",

@@ -36,7 +36,7 @@ import Testing
         ("compose --ansi never up --quiet-pull --wait-timeout 9", "compose up --timeout 9"),
         ("compose down --timeout 0", "compose down -t 0"),
         ("compose down --timeout 90s", "compose down --timeout 90s"),
-        ("compose logs -t --no-color web", "compose logs web"),
+        ("compose logs -t --no-color web", "compose logs -t web"),
     ])
     func optionsMayComeBeforeTheVerb(typed: String, parsed: String) throws {
         let words = Shell.words(typed)

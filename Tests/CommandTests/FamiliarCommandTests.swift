@@ -1,8 +1,10 @@
 import ArgumentParser
+import CommandBase
+import ComposeCommands
 import Testing
 
+@testable import ClusterQueries
 @testable import Command
-@testable import CommandBase
 @testable import UnitCommands
 
 /// Commands and spellings that users know from etcdctl, fleetctl, systemctl and kubectl.
@@ -36,7 +38,7 @@ import Testing
         let logs = try #require(
             try parse("--host logs unit --json logs -f logs") as? UnitJournalVerb)
         #expect(
-            logs.globalOptions.host == "logs" && logs.globalOptions.json && logs.follow
+            logs.globalOptions.host == "logs" && logs.globalOptions.json && logs.options.follow
                 && logs.unit == "logs")
         let stage = CommandHarness()
         #expect(stage.run("store put del logs") == 0)
@@ -71,7 +73,7 @@ import Testing
 
     @Test(arguments: [
         ("store get a --rev 3", "Use --revision"), ("status --endpoints a:1", "Use --host"),
-        ("store get --prefix a", "store range --prefix"), ("logs web --since today", "--lines"),
+        ("store get --prefix a", "store range --prefix"), ("logs web --since today", "such as 10m"),
     ])
     func aDifferentOptionPointsToOurs(line: String, advice: String) {
         let stage = CommandHarness()
@@ -99,10 +101,12 @@ import Testing
     func aValueMayBeJoinedToAShortOption(options: String, lines: UInt32, follow: Bool) throws {
         for line in ["unit journal \(options) web", "--json journal web \(options)"] {
             let verb = try #require(try parse(line) as? UnitJournalVerb)
-            #expect(verb.lines == lines && verb.follow == follow && verb.unit == "web")
+            #expect(
+                verb.options.tail == "\(lines)" && verb.options.follow == follow
+                    && verb.unit == "web")
         }
         let logs = try #require(try parse("--json logs web \(options)") as? LogsVerb)
-        #expect(logs.journal.lines == lines && logs.globalOptions.json)
+        #expect(logs.options.tail == "\(lines)" && logs.globalOptions.json)
     }
 
     @Test func onlyOurOwnShortOptionsAreSeparated() throws {
@@ -113,6 +117,6 @@ import Testing
         #expect(try parse("unit status -n0 web") is UnitStatusVerb)
         let stage = CommandHarness()
         #expect(stage.run("unit journal -nx web") == 2)
-        #expect(stage.err.contains("'x' is invalid"))
+        #expect(stage.err.contains("invalid --tail 'x'"))
     }
 }

@@ -170,24 +170,26 @@ private typealias T = TestCluster
     }
 
     private static let starting =
-        #"{"UNIT":"a","MESSAGE_ID":"7d4958e842da4a758f6c1cdc7b36dcc5","MESSAGE":"Starting"}"#
+        #"{"_PID":"1","UNIT":"a","MESSAGE_ID":"7d4958e842da4a758f6c1cdc7b36dcc5","MESSAGE":"Starting"}"#
 
     @Test func anExcerptHasWhatTheNewContainerAndItsCheckHaveSaid() {
         let entries = [
             #"{"CONTAINER_ID":"1","MESSAGE":"the previous version"}"#, WordingTests.starting,
-            #"{"_TRANSPORT":"journal","MESSAGE":"container create"}"#,
-            #"{"_TRANSPORT":"stdout","MESSAGE":"\#(String(repeating: "a", count: 64))"}"#,
+            #"{"_TRANSPORT":"journal","_COMM":"podman","MESSAGE":"container create"}"#,
+            #"{"_TRANSPORT":"stdout","_COMM":"podman","MESSAGE":"\#(String(repeating: "a", count: 64))"}"#,
             #"{"CONTAINER_ID":"2","MESSAGE":"one\n"}"#, #"{"CONTAINER_ID":"2","MESSAGE":[27,50]}"#,
-            #"{"_TRANSPORT":"syslog","MESSAGE":"conmon 2 <nwarn>: no cgroup"}"#,
+            #"{"_TRANSPORT":"syslog","_COMM":"conmon","MESSAGE":"conmon 2 <nwarn>: no cgroup"}"#,
             #"{"_TRANSPORT":"stdout","MESSAGE":"the health check does not pass"}"#,
-            #"{"UNIT":"a","MESSAGE":"Main process exited"}"#, #"{"MESSAGE":"cut sho"#,
+            #"{"_PID":"1","UNIT":"a","MESSAGE":"Main process exited"}"#, #"{"MESSAGE":"cut sho"#,
         ]
         #expect(
             LogExcerpt.lines(of: entries) == ["one", "\u{1B}2", "the health check does not pass"])
     }
 
     @Test func systemdSaysWhyNothingHasStarted() {
-        let entries = [WordingTests.starting, #"{"UNIT":"a","MESSAGE":"Failed at step EXEC"}"#]
+        let entries = [
+            WordingTests.starting, #"{"_PID":"1","UNIT":"a","MESSAGE":"Failed at step EXEC"}"#,
+        ]
         #expect(LogExcerpt.lines(of: entries) == ["Starting", "Failed at step EXEC"])
     }
 }

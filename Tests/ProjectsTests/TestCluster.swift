@@ -102,6 +102,7 @@ struct TestCluster {
         second += 1
         report()
         for step in controller.step(view, at: now, time: now) { transact(step.transaction) }
+        for request in DeploymentHistory.upkeep(view) { transact(request) }
         guard planner != nil else { return }
         while let plan = planner?.transaction(for: view, leader: "m1") { transact(plan) }
         for request in view.domainReportWrites(at: now) { transact(request) }
@@ -200,6 +201,9 @@ struct TestCluster {
         if words[0] == "missing" { (report.health, report.trouble) = (.unwell, "cannot pull") }
         put(SystemKeys.report(of: unit, by: "m1"), report.encoded)
         register(unit, spec.text.contains("Domain=") && report.health == .unchecked)
+        if let earlier = spec.earlierRun, earlier.version == version {
+            return put(SystemKeys.jobs + Array(unit.utf8), earlier.encoded)
+        }
         guard isJob, isDue else { return }
         let record = JobRecord(
             version: version, through: 1, failed: words[0] == "crash" ? [1] : [], ended: 1,

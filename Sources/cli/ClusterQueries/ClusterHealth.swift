@@ -28,7 +28,7 @@ package struct ClusterHealth {
     ) throws(CommandError) {
         let client = try session.client()
         var outcome: Result<ClusterReader.Snapshot, ClientFailure>?
-        ClusterReader([], optional: RecordKind.allCases, in: namespace)
+        ClusterReader([], optional: RecordKind.allCases.filter { $0 != .history }, in: namespace)
             .read(with: client, session.retryPolicy) { outcome = $0 }
         let store = try StoreSurvey.findings(session).report
         while store.leading != nil, outcome == nil {

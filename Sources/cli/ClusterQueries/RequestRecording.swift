@@ -6,10 +6,11 @@ package import Wire
 extension CommandContext {
     /// Adds a request to the timeline, if the user has the permission for that.
     package func recordRequest(
-        _ what: String, machine: String, units: [String] = [], at time: Instant
+        _ what: String, machine: String, units: [String] = [], project: String = "",
+        at time: Instant
     ) {
         try? OperationRunner(self).run { caller, then in
-            caller.recordRequest(what, machine: machine, units: units, at: time) {
+            caller.recordRequest(what, machine: machine, units: units, project: project, at: time) {
                 then(.success(()))
             }
         }

@@ -51,9 +51,10 @@ package struct Martlet: ParsableCommand {
             CommandGroup(
                 name: "Look",
                 subcommands: [
-                    ApplicationListVerb.self, LogsVerb.self, HealthVerb.self, DashboardVerb.self,
+                    ApplicationListVerb.self, LogsVerb.self, StatsVerb.self, HealthVerb.self,
+                    DashboardVerb.self,
                     StatusVerb.self, ClusterTopVerb.self, EventsVerb.self, WebhookNoun.self,
-                    SupportBundleVerb.self,
+                    PortForwardVerb.self, SupportBundleVerb.self,
                 ]),
             CommandGroup(
                 name: "Update",

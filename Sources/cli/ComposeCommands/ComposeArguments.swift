@@ -34,7 +34,7 @@ package enum ComposeArguments {
         }
         guard let verb = rest.popFirst() else { return kept }
         switch verb {
-        case "logs": moved += rest.filter { $0 != "-t" && !cosmetic.contains($0) }
+        case "logs": moved += rest.filter { $0 == "--timestamps" || !cosmetic.contains($0) }
         case "rm", "remove": moved += rest
         case "exec", "run":
             moved += command(rest, of: verb, hasPassword: hasPassword || namesPassword(kept))

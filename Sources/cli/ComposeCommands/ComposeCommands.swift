@@ -4,8 +4,9 @@
 /// where Docker has them.
 ///
 /// `DeploymentDraft` gathers what `up` deploys, and `ProjectClient` reads and follows a project.
+/// `martlet logs`, `stats` and `port-forward` are here too, because `ServiceName` reads the Compose file.
 ///
-/// Imports: `Compose`, `Projects`, `ClusterQueries`, `CommandBase`, `UnitFiles`, `Daemon`.
+/// Imports: `Compose`, `Projects`, `ProjectOperations`, `Logs`, `Usage`, `ClusterQueries`, `CommandBase`, `UnitFiles`, `Daemon`.
 /// Never: `RPC`, `Store`, another target of commands.
 package import ArgumentParser
 package import CommandBase
@@ -21,6 +22,7 @@ package struct ComposeNoun: ParsableCommand {
                 ComposeStartVerb.self,
                 ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
                 ComposeConfigVerb.self, ComposeProjectsVerb.self, ComposeRemoveVerb.self,
+                ComposeStatsVerb.self, ComposeHistoryVerb.self, ComposeRollbackVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -71,8 +71,10 @@ package struct ComposeDownVerb: Verb {
         var record: ProjectRecord?
         try client.session.commit("remove project '\(client.name)'") { () throws(CommandError) in
             let view = try client.read(with: ProjectImages.kinds)
+            let user = try client.user()
             let removal = try planned { () throws(PlanRefusal) in
-                try ProjectRemoval(of: client.name, view, id: Loop.seed(), at: Loop.wallClock)
+                try ProjectRemoval(
+                    of: client.name, view, by: user, id: Loop.seed(), at: Loop.wallClock)
             }
             record = removal.record
             return removal.writes

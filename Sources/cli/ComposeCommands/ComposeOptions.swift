@@ -76,6 +76,11 @@ package struct ComposeOptions: ParsableArguments {
         }
     }
 
+    /// The name of the project whose file is in this directory or above it.
+    static func projectHere(_ session: CommandContext) -> String? {
+        (try? Workstation(session)).flatMap { try? ComposeProject.name(ComposeRequest(), from: $0) }
+    }
+
     private func request(_ session: CommandContext) -> ComposeRequest {
         var request = ComposeRequest()
         request.files = files

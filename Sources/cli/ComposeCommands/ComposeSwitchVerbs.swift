@@ -3,8 +3,7 @@ internal import Base
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
-internal import EventLoop
-internal import Plans
+internal import ProjectOperations
 internal import Projects
 internal import UnitFiles
 internal import Wire
@@ -129,21 +128,9 @@ extension ProjectClient {
 
     fileprivate func perform(_ action: ServiceSwitch.Action, _ names: [String]) throws(CommandError)
     {
-        var plan: ServiceSwitch?
-        try session.commit("\(action) project '\(name)'") { () throws(CommandError) in
-            let view = try read()
-            // Scripts stop a project before its first deployment too.
-            if action != .stop || view.projects[name]?.services.isEmpty == false {
-                _ = try services(names, in: view)
-            }
-            plan = try planned { () throws(PlanRefusal) in
-                try ServiceSwitch(
-                    action, names, of: name, view, id: Loop.seed(), at: Loop.wallClock)
-            }
-            return plan?.writes ?? []
-        }
-        let changed = plan?.changed ?? []
-        if let plan, !changed.isEmpty {
+        let plan: ServiceSwitch = try run { $0.perform(action, names, then: $1) }
+        let changed = plan.changed
+        if !changed.isEmpty {
             recordRequest(action.rawValue, units: changed.compactMap { UnitName(exactly: $0.unit) })
             try follow(plan.record)
         }

@@ -33,31 +33,7 @@ extension ComposeUpVerb {
             session.note(
                 "a build may also change \(Formatting.names(project.builds.map(\.service)))")
         }
-        if !session.isJSON { session.terminal.print(changes(in: plan)) }
-        for outage in plan.outages { session.note("outage: \(outage.text.printable)") }
-        session.terminal.flush()
-    }
-
-    private func changes(in plan: DeploymentPlan) -> String {
-        guard !plan.writes.isEmpty || !plan.record.isActive else {
-            return "this version is being deployed already"
-        }
-        var table = Table(["SERVICE", "ACTION", "CHANGES"])
-        let changed = plan.entries.filter { $0.action != nil }
-        for entry in changed {
-            let name = entry.service.name
-            if let other = changed.first(where: { $0.service.name == name && $0.name != entry.name }
-            ) {
-                guard entry.action != .remove else { continue }
-                let unit = "the unit \(other.name) becomes \(entry.name)"
-                table.add([name, "replace", ([unit] + entry.details).joined(separator: ", ")])
-            } else {
-                table.add([
-                    name, entry.action?.rawValue ?? "", entry.details.joined(separator: ", "),
-                ])
-            }
-        }
-        return changed.isEmpty ? "nothing to change" : table.text
+        plan.show(session)
     }
 
     func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String]) -> JSON {
@@ -83,5 +59,36 @@ extension ComposeUpVerb {
             ("changes", .array(changes)), ("urls", .array(urls.map(JSON.string))),
             ("outages", .array(outages)),
         ])
+    }
+}
+
+extension DeploymentPlan {
+    /// Prints its changes and its outages.
+    func show(_ session: CommandContext) {
+        if !session.isJSON { session.terminal.print(table) }
+        for outage in outages { session.note("outage: \(outage.text.printable)") }
+        session.terminal.flush()
+    }
+
+    private var table: String {
+        guard !writes.isEmpty || !record.isActive else {
+            return "this version is being deployed already"
+        }
+        var table = Table(["SERVICE", "ACTION", "CHANGES"])
+        let changed = entries.filter { $0.action != nil }
+        for entry in changed {
+            let name = entry.service.name
+            if let other = changed.first(where: { $0.service.name == name && $0.name != entry.name }
+            ) {
+                guard entry.action != .remove else { continue }
+                let unit = "the unit \(other.name) becomes \(entry.name)"
+                table.add([name, "replace", ([unit] + entry.details).joined(separator: ", ")])
+            } else {
+                table.add([
+                    name, entry.action?.rawValue ?? "", entry.details.joined(separator: ", "),
+                ])
+            }
+        }
+        return changed.isEmpty ? "nothing to change" : table.text
     }
 }

@@ -92,6 +92,8 @@ package struct ComposeUpVerb: Verb {
         let client = ProjectClient(project.name, session)
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
+        draft.origin = DeploymentOrigin(
+            user: try client.user(), commit: GitCommit.of(project.directory, session))
         draft.pullPolicy = try pull.policy()
         draft.buildOptions = .init(isForced: build, progress: self.project.progress)
         draft.takesDependencies = !noDeps

@@ -15,6 +15,7 @@ internal import Wire
 struct DeploymentDraft {
     var removesOrphans = false
     var buildOptions = ProjectBuilds.Options()
+    var origin = DeploymentOrigin()
     var takesDependencies = true
     /// The notices about a service do not hold for a run.
     var isForRun = false
@@ -122,7 +123,7 @@ struct DeploymentDraft {
         show(conversion.warnings.map { "warning: \($0)" })
         request.services = conversion.units.map(DeploymentRequest.Service.init)
         request.unselected = Set(project.inactiveServices)
-        request.removesOrphans = removesOrphans
+        (request.removesOrphans, request.origin) = (removesOrphans, origin)
         (request.named, request.edited) = (named, edited.union(recreated))
         request.select(selected, withDependencies: takesDependencies)
         selected = Set(request.services.map(\.name))

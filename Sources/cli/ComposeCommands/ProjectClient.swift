@@ -5,8 +5,11 @@ internal import ClusterOperations
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
+internal import Plans
+internal import ProjectOperations
 internal import Projects
 internal import UnitFiles
+internal import UserOperations
 internal import Wire
 
 /// Reads and follows one project in the cluster.
@@ -16,36 +19,28 @@ struct ProjectClient {
 
     init(_ name: String, _ session: CommandContext) { (self.name, self.session) = (name, session) }
 
-    private var kinds: [RecordKind] { RecordKind.scheduling + ClusterView.projectKinds }
-
-    /// The namespace to read. Assignments and other namespaces are read only if the role allows it.
-    func scope() throws(CommandError) -> String? {
-        try session.mayRead(SystemKeys.assignments, "read project '\(name)'") ? nil : name
+    func run<Value>(_ begin: (ProjectOperations, @escaping Completion<Value>) -> Void)
+        throws(CommandError) -> Value
+    {
+        try OperationRunner(session).run { begin(ProjectOperations(name, as: $0), $1) }
     }
 
+    /// The namespace to read. Assignments and other namespaces are read only if the role allows it.
+    func scope() throws(CommandError) -> String? { try run { $0.scope(then: $1) } }
+
     func read(with more: [RecordKind] = []) throws(CommandError) -> ClusterView {
-        let reader = ClusterReader(
-            kinds, optional: [.services, .volumes, .network, .health] + more, in: try scope())
-        return try session.read(reader, "read project '\(name)'").view
+        try run { $0.read(with: more, then: $1) }
+    }
+
+    /// The user's name for the history.
+    func user() throws(CommandError) -> String {
+        try OperationRunner(session).run { $0.requester(then: $1) }
     }
 
     /// The project's services that `names` select, or all.
     func services(_ names: [String], in view: ClusterView) throws(CommandError) -> [ProjectService]
     {
-        let all = view.projects[name]?.services ?? []
-        guard !all.isEmpty else {
-            let others = view.projects.filter { !$1.services.isEmpty }.keys.sorted()
-            throw .failed(
-                "project '\(name)' is not deployed. Try 'martlet compose up'"
-                    + (others.isEmpty ? "" : ", or choose \(Formatting.names(others)) with -p")
-            )
-        }
-        if let unknown = names.first(where: { name in !all.contains { $0.name == name } }) {
-            throw .failed(
-                "project '\(name)' has no service '\(unknown.printable)'; it has "
-                    + Formatting.names(all.map(\.name)))
-        }
-        return all.filter { names.isEmpty || names.contains($0.name) }
+        try planned { () throws(PlanRefusal) in try DeployedServices.named(names, of: name, view) }
     }
 
     /// Whether the user's role shows the ingress.
@@ -63,7 +58,7 @@ struct ProjectClient {
     func recordRequest(_ verb: String, units: [UnitName]) {
         session.recordRequest(
             "\(verb) project '\(name)'", machine: "", units: units.map(\.description),
-            at: Loop.wallClock)
+            project: name, at: Loop.wallClock)
     }
 
     /// Calls `isOver` with each new state of the cluster. Returns false if the time is up first.
@@ -72,7 +67,8 @@ struct ProjectClient {
         until isOver: (ClusterView) -> Bool
     ) throws(CommandError) -> Bool {
         let mirror = ClusterMirror(
-            try session.client(), kinds, optional: [.services] + more, in: try scope(),
+            try session.client(), ProjectOperations.kinds, optional: [.services] + more,
+            in: try scope(),
             needsQuorum: true)
         defer { mirror.close() }
         return mirror.follow("project '\(name)'", in: session, for: span, remind: remind) {

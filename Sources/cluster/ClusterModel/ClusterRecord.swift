@@ -13,6 +13,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case rollingUpdate(of: String, RolloutRecord?)
     case project(String, ProjectRecord?)
     case projectUnit(String, ProjectUnit?)
+    case deployment(of: String, version: UInt64, DeploymentRecord?)
     case volume(VolumeRecord, isStored: Bool)
     /// `VolumeTransfers` decodes these.
     case volumeTransfer(key: [UInt8], value: [UInt8]?)
@@ -68,6 +69,10 @@ package enum ClusterRecord: Equatable, Sendable {
             return name.hasSuffix(":")
                 ? .project(String(name.dropLast()), ProjectRecord(stored: value))
                 : .projectUnit(name, ProjectUnit(stored: value))
+        case .history:
+            let parts = name.split(separator: ":")
+            guard parts.count == 2, let version = UInt64(parts[1], radix: 16) else { return nil }
+            return .deployment(of: String(parts[0]), version: version, .init(stored: value))
         case .volumes:
             return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
                 ?? (rest.contains(UInt8(ascii: "+"))

@@ -24,6 +24,8 @@ package struct ClusterView: Equatable, Sendable {
     package var projectUnits: [String: ProjectUnit] = [:]
     /// The mod revisions of `projects`.
     package private(set) var projectRevisions: [String: Int64] = [:]
+    /// By project and version.
+    package var history: [String: [UInt64: DeploymentRecord]] = [:]
     package var bans: [String: BanRecord] = [:]
     /// Sorted by key; nil until they have been read.
     package var volumes: [VolumeRecord]?
@@ -108,6 +110,9 @@ package struct ClusterView: Equatable, Sendable {
         case .rollingUpdate(let unit, let record): rollingUpdates[unit] = record
         case .project(let name, let record): projects[name] = record
         case .projectUnit(let unit, let record): projectUnits[unit] = record
+        case .deployment(let project, let version, let record):
+            history[project, default: [:]][version] = record
+            if history[project]?.isEmpty == true { history[project] = nil }
         case .volume(let record, let isStored): set(record, isStored: isStored)
         case .volumeTransfer(let key, let value): volumeTransfers.apply(key, value)
         case .machine(let name, let record): machines[name] = record
@@ -147,6 +152,7 @@ package struct ClusterView: Equatable, Sendable {
         case .jobs: jobs = [:]
         case .rollingUpdates: rollingUpdates = [:]
         case .projects: (projects, projectUnits, projectRevisions) = ([:], [:], [:])
+        case .history: history = [:]
         case .volumes: (volumes, volumeTransfers, volumeRevisions) = ([], VolumeTransfers(), [:])
         case .services: instances = [:]
         case .machines: machines = [:]

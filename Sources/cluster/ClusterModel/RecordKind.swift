@@ -4,7 +4,7 @@ internal import Wire
 package enum RecordKind: CaseIterable, Sendable {
     case pushedImages, imagePins
     case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
-    case projects
+    case projects, history
     case volumes, reboots, updates, provisioning, nodes, health, network
 
     /// What every question about units and machines needs.
@@ -30,6 +30,7 @@ package enum RecordKind: CaseIterable, Sendable {
         case .jobs: SystemKeys.jobs
         case .rollingUpdates: SystemKeys.rollouts
         case .projects: SystemKeys.projects
+        case .history: SystemKeys.history
         case .volumes: SystemKeys.volumes
         case .reboots: SystemKeys.reboots
         case .updates: SystemKeys.updates
@@ -45,7 +46,7 @@ package enum RecordKind: CaseIterable, Sendable {
     package func prefix(of namespace: String?) -> [UInt8]? {
         guard let namespace else { return prefix }
         switch self {
-        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .volumes:
+        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .history, .volumes:
             return prefix + Array("\(namespace):".utf8)
         case .assignments: return nil
         case .pushedImages: return prefix

@@ -12,6 +12,7 @@ package struct StoreRecords {
     /// The addresses that each machine joined with. They outlive its record.
     private var joinAddresses: [String: [String]] = [:]
     private var failures: [(item: String, reason: String)] = []
+    private var hasRecords = false
     /// Knows the secrets, and those in the unit files.
     package private(set) var redactor = Redactor()
 
@@ -35,6 +36,8 @@ package struct StoreRecords {
                 then: { outcome in
                     if case .failure(let failure) = outcome {
                         records.failures.append((item, failure.message))
+                    } else {
+                        records.hasRecords = true
                     }
                     open -= 1
                     if open == 0 { then(records) }
@@ -75,6 +78,7 @@ package struct StoreRecords {
     }
 
     package func add(to bundle: inout SupportBundle, members: StoreReport) {
+        bundle.hasRecords = hasRecords
         bundle.add("cluster/members.jsonl", lines: ClusterSummary.members(members))
         bundle.add("cluster/machines.jsonl", lines: ClusterSummary.machines(view))
         bundle.add("cluster/units.jsonl", lines: ClusterSummary.units(view))

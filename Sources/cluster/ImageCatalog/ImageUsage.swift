@@ -10,9 +10,12 @@ package struct ImageUsage {
         .pushedImages, .units, .imagePins, .rollingUpdates, .projects, .assignments, .reports,
     ]
 
+    /// The collector also keeps what a history needs. An operator may remove that.
+    package static let collectorKinds = kinds + [.history]
+
     private let records: ImageRecords
     private var units: [ImageKey: Set<String>] = [:]
-    /// The images that wait for a project's next deployment.
+    /// The images that wait for a project's next deployment, or that are in its history.
     private var pending: Set<ImageKey> = []
 
     package init(_ view: ClusterView) {
@@ -21,7 +24,9 @@ package struct ImageUsage {
         pending = Set(
             view.projects.flatMap { [records] project, record in
                 let updates = record.tags.filter { $0.isAutomatic && $0.rejected.isEmpty }
-                return (record.pendingImages + updates.map(\.newest).filter { !$0.isEmpty })
+                let earlier = (view.history[project] ?? [:]).values.flatMap(\.images)
+                return
+                    (record.pendingImages + updates.map(\.newest).filter { !$0.isEmpty } + earlier)
                     .compactMap { records.find(ImageName($0), in: project)?.key }
             })
         var parsed: Set<[String]> = []

@@ -357,7 +357,10 @@ struct Deployment {
             write(nil, at: index, as: .applied)
         }
         guard running.isEmpty else { return }
-        operations += record.secrets.map { .delete(keys.secret($0)) }
+        let history = DeploymentHistory(of: keys.project, view).entries
+        let secrets = (record.secrets + history.flatMap(\.secrets)).withoutRepeats
+        operations += secrets.map { .delete(keys.secret($0)) }
+        operations += history.flatMap { keys.deletion(ofVersion: $0.version) }
         record.secrets = []
         finish(.deployed, unhealthy: []) { _ in true }
         isDeleted = record.volumes.isEmpty
@@ -369,12 +372,12 @@ struct Deployment {
     private mutating func write(_ state: ProjectUnitState?, at index: Int, as step: ServiceStep) {
         guard let name = keys.unit(of: record.services[index]) else { return }
         let runs = EarlierRun(of: record.services[index], name, in: view)
-        if step == .restored, runs.hasLastingEffects {
-            record.completed.append(record.services[index].name)
+        if step == .restored, record.origin?.verb != .rollback, runs.hasLastingEffects {
+            record.completed = (record.completed + [record.services[index].name]).withoutRepeats
         }
         record.services[index].earlierRun =
             (step == .restored ? runs.undone : runs.known)?.encoded ?? []
-        record.services[index].step = step
+        (record.services[index].step, record.services[index].displacedRun) = (step, [])
         record.services[index].earlierUpdate = view.rollingUpdates[name.description]?.since ?? 0
         let key = SystemKeys.units + Array(name.description.utf8)
         guard let state else {
@@ -391,9 +394,13 @@ struct Deployment {
     private mutating func finish(
         _ phase: ProjectPhase, unhealthy: [String], dropping isGone: (ProjectService) -> Bool
     ) {
+        let (planned, isRemoval) = (record.services, record.phase == .removing)
         (record.phase, record.unhealthy) = (phase, unhealthy.joined(separator: "; "))
         record.services = record.services.filter { !isGone($0) }.map(settled)
         operations.append(keys.deletionOfTexts)
+        guard !isRemoval else { return }
+        operations += DeploymentHistory(of: keys.project, view).add(
+            &record, planned: planned, at: time)
     }
 
     /// What the record keeps of a service once the deployment has ended.
@@ -401,7 +408,11 @@ struct Deployment {
         var kept = ProjectService(
             name: service.name, unit: service.unit, dependencies: service.dependencies)
         kept.peers = service.peers
-        if service.step != .applied { kept.earlierRun = service.earlierRun }
+        // A one-off that has run with a later file does not run again when that file returns.
+        let isUndone =
+            record.origin?.verb == .rollback
+            && JobRecord(stored: service.earlierRun)?.isService == true
+        if service.step != .applied || isUndone { kept.earlierRun = service.earlierRun }
         let texts = view.projectUnits[service.unit]
         if texts?.wanted?.text == texts?.before?.text {
             (kept.changedIn, kept.changedAt) = (service.changedIn, service.changedAt)

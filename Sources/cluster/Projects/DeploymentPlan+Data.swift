@@ -29,6 +29,16 @@ extension DeploymentPlan {
         }.withoutRepeats
     }
 
+    /// A phrase for each service that gets a volume which no machine has.
+    func startsEmpty(_ view: ClusterView, of project: String) -> [String] {
+        let present = entries.flatMap { $0.volumes(in: $0.stored, existing) }
+        return entries.filter { $0.action != nil }.flatMap { entry in
+            entry.volumes(in: entry.wanted, existing).filter {
+                !present.contains($0) && view.machines(with: $0, ofProject: project).isEmpty
+            }.map { "'\(entry.service.name)' with an empty \($0)" }
+        }.withoutRepeats
+    }
+
     /// As in Docker, an external volume must exist. A machine that lists only some may have it.
     func refuseMissingVolumes(of request: DeploymentRequest, _ view: ClusterView)
         throws(PlanRefusal)

@@ -9,8 +9,28 @@ extension DeploymentPlan.Entry {
         return (images[0], new)
     }
 
-    /// `changes` for people, with a new digest.
+    /// The names of the variables that differ. Their values may be secret.
+    private var changedVariables: [String] {
+        let values = [stored, wanted].map { state in
+            Set(
+                UnitFile(state?.text ?? "").settings.filter {
+                    $0.section == "Container" && $0.key == "Environment"
+                }
+                .flatMap { UnitWords($0.value).all.compactMap(\.text) })
+        }
+        return Set(values[0].symmetricDifference(values[1]).map { String($0.prefix { $0 != "=" }) })
+            .sorted()
+    }
+
+    /// `changes` for people, with the names of variables and a new digest.
     package var details: [String] {
+        let changes = changes.map { key in
+            guard key == "Environment", case let names = changedVariables, !names.isEmpty else {
+                return key
+            }
+            return
+                "Environment (\(names.prefix(5).joined(separator: " "))\(names.count > 5 ? " …" : ""))"
+        }
         guard let (old, new) = imageChange else { return changes }
         let from = old.map { ServiceImage.shortened($0) + " to " } ?? ""
         return changes.filter { $0 != "Image" } + ["Image \(from)\(ServiceImage.shortened(new))"]

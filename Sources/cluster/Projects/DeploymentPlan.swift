@@ -84,13 +84,16 @@ package struct DeploymentPlan {
         }
         restartDependents(request)
         restartEdited(request)
+        for index in entries.indices where request.origin.verb == .rollback {
+            entries[index].holdBackRun(DeploymentHistory(of: request.project, view), at: now)
+        }
         addOthers(request, judge)
         try findReplaced()
         try refuseForeignVolumes(in: request.project, view.volumes ?? [])
         try refuseMissingVolumes(of: request, view)
         for index in entries.indices { entries[index].classify() }
         outages = request.services.compactMap { outage(of: $0, view) }
-        let pulled = entries.prefix(request.services.count).compactMap {
+        let pulled = entries.prefix(request.reusesUnits ? 0 : request.services.count).compactMap {
             $0.pulledImage(after: previous)
         }
         let tags = request.tags(after: previous.tags)
@@ -98,7 +101,16 @@ package struct DeploymentPlan {
             !isSettled(judge) || !request.edited.isEmpty || !pulled.isEmpty || changesUpdates(tags)
         else { return }
         record = previous.successor(.deploying, entries.map(\.service), id: id, at: now)
-        (record.tags, record.autoUpdated) = (tags, request.autoUpdated)
+        (record.tags, record.autoUpdated, record.origin) = (
+            tags, request.autoUpdated, request.origin
+        )
+        if previous.isActive {
+            record.completed = DeploymentHistory(of: request.project, view).jobs(
+                among: previous.services, previous)
+        }
+        if request.origin.verb == .rollback {
+            record.tags = tags.rejecting(entries, version: request.origin.target)
+        }
         if request.autoUpdated.isEmpty {
             record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))
             record.setPending(pulled)
@@ -107,7 +119,7 @@ package struct DeploymentPlan {
             record.setPending(
                 pulled.filter { previous.pendingDigest(of: ImageName($0.tagged)) != nil })
         }
-        try write(request.secrets)
+        try write(request.reusesUnits ? nil : request.secrets)
     }
 
     /// The services for which `auto_update` is turned on or off.
@@ -179,7 +191,7 @@ package struct DeploymentPlan {
         let earlier = previous.isActive ? previous.services.first { $0.unit == service.unit } : nil
         service.wasFailing = earlier?.wasFailing ?? !judge.status(of: service).isReady
         if let known = previous.services.first(where: { $0.unit == service.unit }) {
-            service.earlierRun = known.earlierRun
+            (service.earlierRun, service.displacedRun) = (known.earlierRun, known.displacedRun)
             (service.changedIn, service.changedAt) = (known.changedIn, known.changedAt)
         }
         return Entry(
@@ -200,9 +212,10 @@ package struct DeploymentPlan {
             target: (runs ? UnitTarget.launched : .inactive).rawValue,
             restarts: stored?.restarts ?? 0)
         if let stored, stored.text != wanted.text, runs, mayKeep(stored, for: request, spec) {
+            let count = request.count > 0 ? Int(request.count) : spec.count
             let isSameCount =
-                stored.count == 0 && UnitSpec(stored.text, of: request.unit).count == spec.count
-            (wanted.text, wanted.count) = (stored.text, isSameCount ? 0 : UInt32(spec.count ?? 0))
+                stored.count == 0 && UnitSpec(stored.text, of: request.unit).count == count
+            (wanted.text, wanted.count) = (stored.text, isSameCount ? 0 : UInt32(count ?? 0))
         }
         if wanted == stored, spec.schedule == nil,
             let run = view.currentRun(of: service.unit)?.record,
@@ -331,14 +344,14 @@ package struct DeploymentPlan {
 
     // MARK: The writes
 
-    private mutating func write(_ secrets: ProjectSecrets) throws(PlanRefusal) {
+    private mutating func write(_ secrets: ProjectSecrets?) throws(PlanRefusal) {
         let changed = entries.filter { [.add, .update, .remove].contains($0.service.change) }
         let stale = view.projectUnits.keys.sorted().compactMap(UnitName.init(exactly:))
             .filter { name in
                 name.namespace == keys.project[...] && !changed.contains { $0.name == name }
             }
             .map(keys.texts)
-        writes = secrets.writes(keys, used: usedSecrets, owned: &record.secrets)
+        writes = secrets?.writes(keys, used: usedSecrets, owned: &record.secrets) ?? []
         writes += stale.map { GuardedWrite(key: $0, operation: .delete($0)) }
         writes += changed.map {
             let (key, texts) = (
@@ -356,19 +369,30 @@ package struct DeploymentPlan {
 
     /// Those of the namespace's units, of this deployment, and of its rollback.
     private var usedSecrets: Set<String> {
-        let stored = view.desiredStates.compactMap { unit, spec in
-            UnitName(exactly: unit).flatMap {
-                $0.namespace == keys.project[...] ? ($0, spec.text) : nil
-            }
-        }
         let planned = entries.flatMap { entry in
             [entry.wanted, entry.before].compactMap { $0.map { (entry.name, $0.text) } }
         }
-        return Set((stored + planned).flatMap { UnitSpec($1, of: $0).secrets })
+        return Set(keys.secrets(usedIn: view) + planned.flatMap { UnitSpec($1, of: $0).secrets })
     }
 }
 
 extension DeploymentPlan.Entry {
+    /// For comparing two states of a unit.
+    init(
+        _ service: ProjectService, _ name: UnitName, from old: ProjectUnitState?,
+        to new: ProjectUnitState?
+    ) {
+        self.init(service: service, name: name, stored: old, wanted: new, before: old)
+    }
+
+    mutating func keepAsStored() { wanted = stored }
+
+    /// The scheduler takes this run for that of the wanted file.
+    mutating func count(_ run: JobRecord) {
+        if service.displacedRun.isEmpty { service.displacedRun = service.earlierRun }
+        service.earlierRun = run.encoded
+    }
+
     fileprivate mutating func classify() {
         guard service.change != .ignore else { return }
         service.change =

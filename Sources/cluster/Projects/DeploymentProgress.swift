@@ -107,6 +107,9 @@ package struct DeploymentProgress: Equatable {
         guard service.change != .keep || !status.isReady else { return nil }
         guard !status.stops else { return line(status.isReady ? .stopped : .stopping, "") }
         guard !status.isScheduled else { return line(.scheduled, "") }
+        guard status.state != .completed || record.origin?.verb != .rollback else {
+            return line(.completed, "not run again")
+        }
         let word = service.change == .update && record.phase == .deploying ? "updated" : "healthy"
         let count = status.desired > 1 ? "\(status.healthy) of \(status.desired) \(word)" : ""
         let state: Line.State =

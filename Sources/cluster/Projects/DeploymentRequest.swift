@@ -41,6 +41,10 @@ package struct DeploymentRequest {
     package var secrets = ProjectSecrets()
     /// In a request of `ImageUpdates`, the services that get new images.
     var autoUpdated: [String] = []
+    package var origin = DeploymentOrigin()
+
+    /// Its units come from the cluster, so they say nothing new about a tag or a secret.
+    var reusesUnits: Bool { origin.verb == .rollback || origin.verb == .scale }
 
     package init(_ project: String, _ services: [Service]) {
         (self.project, self.services) = (project, services)

@@ -25,9 +25,11 @@ struct EarlierRun {
             return run.isScheduled ? nil : run.record
         }
         let version = before.map { UnitReport.version($0.applied(to: nil).hash, $0.restarts) }
-        return [kept, view.desiredStates[service.unit]?.earlierRun].compactMap { $0 }.first {
-            $0.version == version
-        }
+        let displaced = service.displacedRun.isEmpty ? nil : JobRecord(stored: service.displacedRun)
+        return [kept, displaced, view.desiredStates[service.unit]?.earlierRun].compactMap { $0 }
+            .first {
+                $0.version == version
+            }
     }
 
     /// The run in the project's record, whose file is not the stored one.
@@ -48,13 +50,23 @@ struct EarlierRun {
         guard isReplaced, let desired = view.desiredStates[service.unit] else { return false }
         let spec = UnitSpec(desired.text, of: name)
         guard spec.schedule == nil else { return false }
-        let isRunning = view.placedUnits(of: name).flatMap(view.currentLocations).contains {
-            $0.report?.hash == desired.hash && $0.report?.trouble == ""
-        }
         return view.jobState(of: service.unit) == .succeeded
             || view.jobResults(of: service.unit).contains { $0.exitCode != nil }
-            || isRunning && view.jobState(of: service.unit) == nil
-                && (spec.isJob || spec.lifecycle.ending == .onExit)
+            || isRunning && (spec.isJob || spec.lifecycle.ending == .onExit)
+    }
+
+    /// Whether the deployment's own version of a job has begun and not ended.
+    var isUnfinishedJob: Bool {
+        let spec = UnitSpec(view.desiredStates[service.unit]?.text ?? "", of: name)
+        return isReplaced && spec.isJob && spec.schedule == nil && isRunning
+    }
+
+    private var isRunning: Bool {
+        let hash = view.desiredStates[service.unit]?.hash
+        return view.jobState(of: service.unit) == nil
+            && view.placedUnits(of: name).flatMap(view.currentLocations).contains {
+                $0.report?.hash == hash && $0.report?.trouble == ""
+            }
     }
 
     /// The record with which the unit is restored. A job that the deployment has interrupted counts

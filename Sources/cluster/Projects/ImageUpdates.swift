@@ -115,8 +115,10 @@ package struct ImageUpdates {
     private func deployment(of names: [String], id: UInt64) throws(PlanRefusal) -> Step {
         var request = DeploymentRequest(
             project,
-            stored.services.compactMap { requested($0, isUpdated: names.contains($0.name)) })
-        request.autoUpdated = names
+            DeploymentHistory(of: project, view).units(of: stored.services).units.compactMap {
+                requested($0, isUpdated: names.contains($0.service?.name ?? ""))
+            })
+        (request.autoUpdated, request.origin.verb) = (names, .autoUpdate)
         var current = view
         current.projects[project]?.tags = tags
         let plan = try DeploymentPlan(request, current, id: id, at: time)
@@ -127,22 +129,12 @@ package struct ImageUpdates {
         return Step(transaction: transaction, isDeployment: true)
     }
 
-    private func requested(_ service: ProjectService, isUpdated: Bool) -> DeploymentRequest.Service?
-    {
-        guard let unit = ProjectKeys(project: project).unit(of: service),
-            let state = view.state(ofUnit: service.unit)
-        else { return nil }
-        let tag = tags.first { $0.service == service.name } ?? FollowedTag()
-        let text =
-            isUpdated
-            ? state.text.replacing("\nImage=\(tag.deployed)\n", with: "\nImage=\(tag.newest)\n")
-            : state.text
-        var wanted = DeploymentRequest.Service(
-            service.name, unit: unit, text: text, dependencies: service.dependencies)
-        (wanted.peers, wanted.count, wanted.isAutoUpdated) = (
-            service.peers, state.count, tag.isAutomatic
-        )
-        return wanted
+    private func requested(_ unit: DeployedUnit, isUpdated: Bool) -> DeploymentRequest.Service? {
+        var unit = unit
+        if isUpdated, let tag = tags.first(where: { $0.service == unit.service?.name }) {
+            unit.state?.text.replace("\nImage=\(tag.deployed)\n", with: "\nImage=\(tag.newest)\n")
+        }
+        return DeploymentRequest.Service(unit, ProjectKeys(project: project))
     }
 
     /// The view may lag behind the start of a rollout, or of another project's update.

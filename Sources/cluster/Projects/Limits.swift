@@ -24,6 +24,10 @@ enum Limits {
     static let strays = 16
     /// The runs of one service at a time.
     static let oneOffs = 100
+    /// The deployments in a history, the bytes of the units of one, and the changes of one service.
+    static let (history, historyBytes, historyChanges) = (10, 1 << 20, 32)
+    /// The most replicas that a service is scaled to without its file.
+    static let scaledReplicas = 1_000
 
     /// Seconds between two checks of a tag, and after a failed one for a service with `auto_update`.
     static let (tagCheck, tagRetry): (UInt64, UInt64) = (86_400, 3_600)

@@ -11,7 +11,9 @@ package struct ProjectRemoval {
     package private(set) var writes: [GuardedWrite] = []
 
     /// The view must have `ProjectImages.kinds`. `id` is random, and `now` counts from 1970.
-    package init(of project: String, _ view: ClusterView, id: UInt64, at now: Instant)
+    package init(
+        of project: String, _ view: ClusterView, by user: String = "", id: UInt64, at now: Instant
+    )
         throws(PlanRefusal)
     {
         guard var next = view.projects[project] else { return }
@@ -29,6 +31,7 @@ package struct ProjectRemoval {
                 ProjectService(
                     name: $0.name, unit: $0.unit, dependencies: $0.dependencies, change: .remove)
             }, id: id, at: now)
+        next.origin = DeploymentOrigin(verb: .down, user: user)
         next.volumes = view.volumeEntries(ofProject: project)
         next.setPending(ProjectImages(of: project, view).retained)
         writes = [view.write(next, keys)]

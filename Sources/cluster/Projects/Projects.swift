@@ -9,11 +9,15 @@
 ///   dependencies, and restores all of them if one does not become healthy.
 /// - `ServiceJudge` says how far a service is, for the controller and for `DeploymentProgress`.
 /// - `ServiceSwitch` starts, stops and restarts services, and `OneOffRun` runs one more container.
+/// - `DeploymentHistory` keeps the last deployments. `Rollback` returns to one, and `ServiceScaling`
+///   changes a number of replicas, both without the Compose file.
+/// - `ForwardTarget` is the container that a forwarded port leads to.
 /// - `ProjectRemoval` takes a project down, and `ProjectVolumes` deletes its volumes on request.
 ///
 /// Invariants:
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
+/// - A deployment enters the history in the transaction that ends it.
 /// - A deployment that wants a domain of another namespace writes no unit.
 /// - A rollback starts no job, and no service that had ended.
 /// - A unit never runs beside the one whose ports it takes over. The same holds for volumes, unless
@@ -23,7 +27,7 @@
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
-/// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `UnitFiles`, `Wire`, `Base`.
+/// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `Logs`, `UnitFiles`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
 internal import Base
 package import ClusterModel

@@ -208,7 +208,8 @@ struct ServiceJudge {
                 ? ServiceStatus(state: .healthy) : status(.started, "is not registered yet")
         case .crashLoop where report.isActive && [.well, .unchecked].contains(report.health):
             return status(.started, "is recovering", detail)
-        case .crashLoop, .failed: return status(.failing, "keeps failing", detail)
+        case .crashLoop, .failed:
+            return status(.failing, "keeps failing", detail.isEmpty ? report.lastExit : detail)
         // The previous container still runs if the new one's image cannot be pulled.
         case .unhealthy where !report.trouble.isEmpty:
             return status(.failing, "keeps failing", detail)

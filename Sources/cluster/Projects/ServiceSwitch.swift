@@ -18,8 +18,8 @@ package struct ServiceSwitch {
 
     /// No `names` mean all services. `id` is random, and `now` counts from 1970.
     package init(
-        _ action: Action, _ names: [String], of project: String, _ view: ClusterView, id: UInt64,
-        at now: Instant
+        _ action: Action, _ names: [String], of project: String, _ view: ClusterView,
+        by user: String = "", id: UInt64, at now: Instant
     ) throws(PlanRefusal) {
         record = view.projects[project] ?? ProjectRecord(phase: .deployed)
         guard !record.isActive else {
@@ -47,6 +47,8 @@ package struct ServiceSwitch {
         }
         guard !writes.isEmpty else { return }
         record = record.successor(.deploying, record.services, id: id, at: now)
+        record.origin = DeploymentOrigin(
+            verb: action == .start ? .start : action == .stop ? .stop : .restart, user: user)
         writes.append(view.write(record, keys))
         try check(action)
     }

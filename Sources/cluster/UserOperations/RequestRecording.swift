@@ -30,7 +30,7 @@ extension Caller {
     /// Failures are ignored: the change has been made, and the user may lack the permission for the
     /// timeline.
     package func recordRequest(
-        _ what: String, machine: String, units: [String], at time: Instant,
+        _ what: String, machine: String, units: [String], project: String = "", at time: Instant,
         then: @escaping () -> Void
     ) {
         let policy = CallPolicy(timeout: Limits.recordTimeout)
@@ -38,7 +38,7 @@ extension Caller {
             guard let status = try? result.get() else { return then() }
             var event = TimelineEvent(
                 .request, "asked to \(what)", machine: machine, units: units, at: time)
-            event.user = origin.requester(status)
+            (event.user, event.project) = (origin.requester(status), project)
             let key = TimelineEvent.key(revision: status.header?.revision ?? 0, salt: Loop.seed())
             client.put(PutRequest(key: key, value: event.encoded), policy) { _ in then() }
         }

@@ -64,7 +64,7 @@ final class JobSession: BackupSession {
             throw CommandError.failed("no member is online to read it instead")
         }
         let stream = try RemoteStream(
-            MachineShell.backupCommand + ["--dump"], request: request, on: member,
+            Ticket.backupCommand + ["--dump"], request: request, on: member,
             silence: Limits.volumeBackups)
         return { try stream.read() }
     }

@@ -5,13 +5,11 @@ internal import ClusterOperations
 internal import ClusterQueries
 internal import CommandBase
 internal import ObjectStorage
+internal import Tickets
 internal import Wire
 
 /// What backups do on a member's machine.
 extension MachineShell {
-    /// Without HOME it reads the machine's config file, and not one of root's own.
-    static let backupCommand = ["env", "-u", "HOME", "martlet", "backup", "run"]
-
     /// The members whose machines are online, by name.
     static func members(_ session: CommandContext) throws(CommandError) -> [MachineShell] {
         let view = try session.read(ClusterReader([.machines], in: nil), "read the machines").view
@@ -35,7 +33,7 @@ extension MachineShell {
     {
         var output: [UInt8] = []
         let exit = try run(
-            MachineShell.backupCommand + ["--json"] + options, silence: silence
+            Ticket.backupCommand + ["--json"] + options, silence: silence
         ) {
             output += $0
             return output.count <= Limits.remoteResult

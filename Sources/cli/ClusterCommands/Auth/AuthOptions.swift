@@ -108,7 +108,10 @@ package struct PermissionOptions: ParsableArguments {
         let schedulers =
             ([.assignments, .nodes, .health, .network] + RecordKind.progress).map(\.prefix)
         return shared.map { Permission(prefix: $0, mode == .read ? .read : .readWrite) }
-            + [SystemKeys.pushedImages, SystemKeys.imagePins].map { Permission(prefix: $0, .read) }
+            + [
+                SystemKeys.pushedImages, SystemKeys.imagePins, SystemKeys.history,
+                SystemKeys.historyUnits,
+            ].map { Permission(prefix: $0, .read) }
             + schedulers.map { Permission(prefix: $0, .read) } + [
                 Permission(space: .cluster, right: .inspect)
             ]

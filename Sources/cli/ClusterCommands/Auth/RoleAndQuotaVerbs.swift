@@ -82,13 +82,15 @@ package struct RoleAddVerb: Verb {
         let tickets = ["journal", "exec"].map {
             Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
         }
-        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes, .projects]
+        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes, .projects, .history]
+        let earlier = Permission(
+            prefix: SystemKeys.historyUnits + Array("\(namespace):".utf8), .read)
         let secrets = Permission(
             prefix: SystemKeys.secrets + Array("\(namespace):".utf8), .readWrite)
         let writable = [SystemKeys.units, SystemKeys.projects]
         return kinds.prefixes(of: namespace).map {
             Permission(prefix: $0, writable.contains(where: $0.starts) ? .readWrite : .read)
-        } + tickets + imagePermissions(of: namespace) + [secrets]
+        } + tickets + imagePermissions(of: namespace) + [earlier, secrets]
     }
 
     /// Every image can be read, but only those of the namespace can be pushed and removed.

@@ -136,8 +136,6 @@ enum FamiliarCommands {
         case ("--cacert", _): "Use --ca"
         case ("--rev", _): "Use --revision"
         case ("--prefix", "martlet store get"): "Use 'martlet store range --prefix'"
-        case ("--since", "martlet unit journal"), ("--since", "martlet logs"):
-            "There is no time filter; use --lines"
         case ("--no-recreate", "martlet compose up"):
             "Only changed services restart; 'martlet compose start' changes none"
         case ("--abort-on-container-exit", "martlet compose up"),

@@ -18,6 +18,7 @@ enum NameKind: CaseIterable {
             ["<services>", "<service>", "<selected>"], .declaredService
         ),
         (["compose"], ["<services>", "<service>"], .deployedService),
+        (["stats", "port-forward"], ["<name>", "<service>"], .unit),
         (["service show", "service watch", "service check", "trace"], ["<name>"], .service),
         (["volume create"], ["<name>"], nil),
         (["volume"], ["<name>"], .volume),

@@ -26,7 +26,7 @@ struct ImageAdapter: LeaderController {
     /// The records, and a revision from before they were read. Nil until then, and after an error.
     private func read(_ queries: inout Queries) -> (ClusterView, Int64)? {
         let start = Query.range(RangeRequest(key: SystemKeys.pushedImages))
-        let scans = ImageUsage.kinds.map { Query.scan(prefix: $0.prefix) }
+        let scans = ImageUsage.collectorKinds.map { Query.scan(prefix: $0.prefix) }
         guard queries.ask(start) != nil, let answers = queries.take([start] + scans),
             case .store(.range(let first)) = answers[0], let revision = first.header?.revision
         else { return nil }

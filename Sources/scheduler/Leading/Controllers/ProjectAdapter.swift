@@ -15,7 +15,7 @@ struct ProjectAdapter: LeaderController {
     private var starts: [UInt64: UInt64] = [:]
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
-        key.starts(with: SystemKeys.projects)
+        key.starts(with: SystemKeys.projects) || key.starts(with: SystemKeys.history)
     }
 
     /// Time in which nothing could be seen or started must not count against a service.
@@ -33,8 +33,8 @@ struct ProjectAdapter: LeaderController {
             !held.contains { $0.project == step.project }
         }
         rollbacks = held + new.filter(\.needsLog)
-        // A deployment has many passes a second, so the search waits for its end.
-        let strays = isBusy ? [] : view.removalsOfStrayRuns
+        // A deployment has many passes a second, so these searches wait for its end.
+        let strays = isBusy ? [] : view.removalsOfStrayRuns + DeploymentHistory.upkeep(view)
         return (held + new).compactMap { write($0, &pass) } + strays.map { Write(transaction: $0) }
     }
 

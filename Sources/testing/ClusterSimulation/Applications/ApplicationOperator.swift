@@ -27,6 +27,8 @@ enum OperatorAction: CaseIterable {
     case run, stop, restart
     /// The tag of the database's image moves, and half of the time it is pulled.
     case pull
+    /// `compose rollback` to any version of the history, after which the file is that version's.
+    case rollBack
 }
 
 /// Gives orders through the plans that the commands use, without waiting for earlier ones to end.
@@ -111,6 +113,7 @@ final class ApplicationOperator {
                 trial.project.roles.contains(.db) && !generator.once(in: 4) ? .db : .web)
         case .stop: perform(.stop, of: generator.pick(trial.project.servers))
         case .restart: perform(.restart, of: generator.pick(trial.project.servers))
+        case .rollBack: rollBack()
         case .pull:
             if let updates = trial.autoUpdates {
                 updates.moveTag()
@@ -184,6 +187,36 @@ final class ApplicationOperator {
         world.note("user: \(action) '\(role)'")
         (deployment, switched) = (isFileDeployed ? plan.record.id : nil, role)
         world.commit(plan.writes.compactMap(\.operation))
+    }
+
+    private func rollBack() {
+        let history = DeploymentHistory(of: DrawnProject.name, trial.view)
+        guard !trial.view.machines.isEmpty,
+            let version = history.entries.randomElement(using: &generator)?.version,
+            let key = try? Rollback.target(version, in: history).unitsKey
+        else { return }
+        let units = world.store.range(key).first
+        guard
+            let rollback = try? Rollback(
+                to: version, in: history, units: units, secrets: nil, by: "user",
+                id: generator.next(),
+                at: world.wall)
+        else { return }
+        world.note("user: roll back to version \(version)")
+        for entry in rollback.plan.entries {
+            guard let wanted = entry.wanted else { continue }
+            let build = trial.container(wanted.text, of: entry.service.unit).build
+            trial.project.current[build.role] = build
+            if world.store.cluster == 0, build.role != .db,
+                trial.view.pushedImages.images[build.key] == nil
+            {
+                world.fail("the image of '\(build.role)' in version \(version) was collected")
+            }
+        }
+        let web = rollback.target.services.first { $0.name == Role.web.rawValue }
+        trial.project.webReplicas = web.map { Int($0.replicas) } ?? trial.project.webReplicas
+        (deployment, switched) = (rollback.plan.record.id, nil)
+        world.commit(rollback.writes.compactMap(\.operation))
     }
 
     private func up(naming named: Build? = nil) {
