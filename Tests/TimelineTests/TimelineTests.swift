@@ -32,6 +32,40 @@ import Wire
         #expect(events.compactMap { TimelineEvent(decoding: $0.encoded) } == events)
     }
 
+    @Test mutating func aDeploymentIsAFewLinesInTheProjectsWords() {
+        var record = ProjectRecord(
+            version: 4, phase: .deploying,
+            services: [
+                ProjectService(name: "web", unit: "shop:web@.service", change: .update),
+                ProjectService(name: "db", unit: "shop:db.service"),
+            ], origin: DeploymentOrigin(user: "ann", commit: "abc"))
+        change("projects/shop:", record.encoded)
+        change("units/shop:web@.service", DesiredUnitRecord(target: .launched).encoded)
+        for state in ["active", "failed", "active", "failed"] {
+            change("reports/shop:web@3.service/m1", UnitReport(active: state).encoded)
+        }
+        change("reports/shop:db.service/m1", UnitReport(active: "failed").encoded)
+        (record.phase, record.cause) = (.rollingBack, "it crashes")
+        change("projects/shop:", record.encoded)
+        (record.phase, record.services) = (.rolledBack, [ProjectService(name: "web")])
+        change("projects/shop:", record.encoded)
+        change("work/m1/shop:web@3.service", nil)
+        for state in ["failed", "active"] {
+            change("reports/shop:web@1.service/m1", UnitReport(active: state).encoded)
+        }
+        #expect(
+            Timeline.withoutSteps(events).map {
+                $0.stage == nil ? "\($0.units[0]) \($0.text)" : $0.text
+            } == [
+                "project 'shop' is being deployed as version 4 by ann from commit abc: update 'web'",
+                "shop:web@3.service has failed", "shop:db.service has failed",
+                "project 'shop' is being rolled back: it crashes",
+                "project 'shop' is back at its previous version",
+                "shop:web@1.service has failed", "shop:web@1.service is running",
+            ])
+        #expect(events.compactMap { TimelineEvent(decoding: $0.encoded) } == events)
+    }
+
     @Test mutating func repeatsAreFoldedUntilTheUnitIsChanged() {
         change("units/a.service", DesiredUnitRecord(target: .launched).encoded)
         for state in ["active", "failed", "active", "failed", "active"] {

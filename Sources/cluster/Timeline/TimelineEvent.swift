@@ -5,6 +5,11 @@ package struct TimelineEvent: Equatable, Sendable {
         case request, machine, update, configuration, placement, unit, health
     }
 
+    /// Of a deployment. The units of the first are those that it changes.
+    package enum Stage: String, Sendable {
+        case began, failed, ended
+    }
+
     /// Milliseconds since 1970.
     package var time: Int64
     package var kind: Kind
@@ -14,6 +19,9 @@ package struct TimelineEvent: Equatable, Sendable {
     /// Who asked; only for a `request`.
     package var user = ""
     package var isWarning = false
+    /// The project that a request or a stage of a deployment is about.
+    package var project = ""
+    package var stage: Stage?
 
     private static let textLength = 600
     private static let unitCount = 64
@@ -39,6 +47,8 @@ package struct TimelineEvent: Equatable, Sendable {
         units = json["units"]?.items?.compactMap(\.text) ?? []
         user = json["user"]?.text ?? ""
         isWarning = json["warning"]?.isTrue == true
+        project = json["project"]?.text ?? ""
+        stage = json["stage"]?.text.flatMap(Stage.init)
     }
 
     package var json: JSON {
@@ -46,7 +56,8 @@ package struct TimelineEvent: Equatable, Sendable {
             .init("time_ms", .integer(time)), .init("kind", .string(kind.rawValue)),
             .init("machine", .string(machine)), .init("units", .array(units.map(JSON.string))),
             .init("user", .string(user)), .init("text", .string(text)),
-            .init("warning", .bool(isWarning)),
+            .init("warning", .bool(isWarning)), .init("project", .string(project)),
+            .init("stage", stage.map { .string($0.rawValue) } ?? .null),
         ])
     }
 

@@ -1,6 +1,5 @@
 package import Base
 internal import ClusterModel
-internal import UnitFiles
 internal import Volumes
 package import Wire
 
@@ -18,6 +17,7 @@ package struct TimelineRecorder: Sendable {
         var identity: String
         var text: String?
         var isWarning = false
+        var news: ProjectNews?
 
         init(_ text: String?, identity: String? = nil, isWarning: Bool = false) {
             (self.identity, self.text, self.isWarning) = (identity ?? text ?? "", text, isWarning)
@@ -25,6 +25,7 @@ package struct TimelineRecorder: Sendable {
     }
 
     static let removal = "was removed from the machine"
+    static let move = "has moved here"
 
     /// The hashes of the identities, by the hash of the key.
     private var known: [UInt64: [UInt64]] = [:]
@@ -46,7 +47,11 @@ package struct TimelineRecorder: Sendable {
             let isSame = value != nil && old?.dropFirst(index).first == hashes[index]
             guard !isSame, let text = facts[index].text else { return nil }
             var event = TimelineEvent(
-                kind, text, machine: machine, units: unit.map { [$0] } ?? [], at: time)
+                kind, text, machine: machine,
+                units: unit.map { [$0] } ?? facts[index].news?.units ?? [], at: time)
+            if let news = facts[index].news {
+                (event.project, event.stage) = (news.project, news.stage)
+            }
             event.isWarning = facts[index].isWarning
             return Entry(
                 key: TimelineEvent.key(revision: pair.modRevision, salt: id &+ UInt64(index)),
@@ -80,7 +85,7 @@ package struct TimelineRecorder: Sendable {
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .project(let name, let record): (.unit, "", nil, project(name, record))
         case .volumeTransfer(let key, let value): operation(key, value)
-        case .pushedImages, .imagePin, .projectUnit, .ingress: nil
+        case .pushedImages, .imagePin, .projectUnit, .deployment, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
             .problem,
             .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
@@ -101,22 +106,12 @@ package struct TimelineRecorder: Sendable {
     }
 
     private static func project(_ name: String, _ record: ProjectRecord?) -> [Fact] {
-        guard let record else { return [] }
-        let isBack = record.phase == .rollingBack
-        let text =
-            isBack
-            ? "project '\(name)' is being rolled back: \(record.cause)"
-            : record.phase == .deployed && !record.services.isEmpty
-                ? "project '\(name)' is deployed at version \(record.version)" : nil
-        let updates = record.tags.filter { record.autoUpdated.contains($0.service) }.map {
-            "'\($0.service)' to \(ServiceImage.shortened($0.newest))"
-        }
-        let automatic =
-            record.phase == .deploying && !updates.isEmpty
-            ? "project '\(name)' is updated automatically: \(updates.joined(separator: ", "))" : nil
-        return [
-            Fact(text ?? automatic, identity: "\(record.id) \(record.phase)", isWarning: isBack)
-        ]
+        let news = ProjectNews(name, record)
+        var fact = Fact(
+            news.text, identity: record.map { "\($0.id) \($0.phase)" },
+            isWarning: [.rollingBack, .rolledBack].contains(record?.phase))
+        fact.news = news
+        return [fact]
     }
 
     /// Standby copies are too frequent for the timeline.
@@ -131,7 +126,7 @@ package struct TimelineRecorder: Sendable {
         let (names, isMove) = (operation.contents.names, operation.kind == .move)
         let text: String? =
             switch operation.phase {
-            case .starting where isMove: "has moved here with \(names) from '\(operation.source)'"
+            case .starting where isMove: "\(move) with \(names) from '\(operation.source)'"
             case .starting:
                 "now has a \(operation.kind)d copy of \(names), in place of that on '\(operation.source)'"
             case .failed: "could not \(operation.kind) \(names): \(operation.reason)"

@@ -20,12 +20,14 @@ package struct EventsVerb: Verb {
                 The timeline has the last 10,000 updates, configuration changes, placements, health \
                 changes and requests. The events of a unit include those of its template or \
                 instances, and those of the machines that it was on. Repeated changes of a unit's \
-                health or placement are folded into one line. With --json, each event is one line, \
-                and none is folded.
+                health or placement are folded into one line, and a project's deployment is shown \
+                without its steps. With --json, each event is one line, and none is folded or left out.
                 """)
     }
     @Option(help: "Show only the events of this machine.") package var machine: String?
     @Option(help: "Show only the events of this unit.") package var unit: String?
+    @Flag(help: "Also show what deployments do to each unit, as --unit and --machine do.")
+    package var steps = false
     @Flag(name: .shortAndLong, help: "Keep printing new events.") package var follow = false
     @Option(name: [.customShort("n"), .long], help: "The number of recent events to show.")
     package var lines: UInt32 = 100
@@ -47,11 +49,14 @@ package struct EventsVerb: Verb {
             }.description
         }
         let entries = {
-            Timeline.entries(
-                Timeline.select(events, machine: machine, unit: name), isFolded: !session.isJSON)
+            let chosen = Timeline.select(events, machine: machine, unit: name)
+            let hasSteps = steps || session.isJSON || machine ?? name != nil
+            return Timeline.entries(
+                hasSteps ? chosen : Timeline.withoutSteps(chosen), isFolded: !session.isJSON)
         }
         let recent = entries().suffix(Int(lines))
         for entry in recent { show(entry, session) }
+        if recent.isEmpty, let advice = advice(among: events) { session.note(advice.printable) }
         guard follow else {
             return recent.isEmpty && !session.isJSON
                 ? session.terminal.print("no events found") : ()
@@ -85,13 +90,25 @@ package struct EventsVerb: Verb {
         {}
     }
 
+    /// A name without events may be a service's without its project, or misspelt.
+    private func advice(among events: [TimelineEvent]) -> String? {
+        guard let word = unit ?? machine else { return nil }
+        let units = events.flatMap(\.units).map { String($0.prefix { $0 != "@" && $0 != "." }) }
+        let names = Set(unit == nil ? events.map(\.machine) : units).sorted()
+        guard !names.contains(word) else { return nil }
+        let near =
+            names.first { $0.hasSuffix(":" + word) } ?? Suggestion.nearest(to: word, among: names)
+        return "the timeline does not know '\(word)'"
+            + (near.map { ". Did you mean '\($0)'?" } ?? "")
+    }
+
     private func show(_ entry: FoldedEvent, _ session: CommandContext) {
         let event = entry.event
         let names = [event.units.joined(separator: ", "), event.machine].filter { !$0.isEmpty }
         let subject = event.kind == .request ? event.user : names.joined(separator: " on ")
-        let kind =
-            event.kind.rawValue.padded(to: 13)
-        let words = [UTC.text(seconds: UInt64(event.time / 1_000)), kind, subject, entry.text]
+        let kind = (event.stage == nil ? event.kind.rawValue : "project").padded(to: 13)
+        let time = UTC.text(seconds: UInt64(event.time / 1_000))
+        let words = [time, kind, event.stage == nil ? subject : "", entry.text]
         session.print(
             event.json, or: TerminalText.escape(words.filter { !$0.isEmpty }.joined(separator: " "))
         )
