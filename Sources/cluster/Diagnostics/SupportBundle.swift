@@ -10,6 +10,8 @@ package struct SupportBundle {
 
     package private(set) var omissions: [Omission] = []
     package private(set) var machines: [String] = []
+    /// Whether the store has given any of its records.
+    package internal(set) var hasRecords = false
     private let redactor: Redactor
     private let limit: Int
     private var archive: TarArchive
@@ -22,6 +24,8 @@ package struct SupportBundle {
         self.limit = limit ?? Limits.bundleBytes
         archive = TarArchive(time: time.nanoseconds / 1_000_000_000)
     }
+
+    package var isEmpty: Bool { machines.isEmpty && !hasRecords }
 
     package mutating func omit(_ item: String, because reason: String) {
         omissions.append(Omission(item: item, reason: redactor.redact(reason)))

@@ -58,11 +58,16 @@ package struct SupportBundleVerb: Verb {
             targets.append(.init(name: nil, address: address))
         }
         try collect(targets, into: &bundle, session)
-        let archive = bundle.finished
-        try Descriptor.writeNew(path, archive, mode: 0o600)
-        for omission in bundle.omissions where !session.isJSON {
+        for omission in bundle.omissions where !session.isJSON || bundle.isEmpty {
             session.note(TerminalText.escape("missing: \(omission.item): \(omission.reason)"))
         }
+        guard !bundle.isEmpty else {
+            throw .failed(
+                "nothing was collected, and no file was written: neither the store nor a machine has "
+                    + "answered. Check the certificate, or run this as root on a machine")
+        }
+        let archive = bundle.finished
+        try Descriptor.writeNew(path, archive, mode: 0o600)
         session.print(
             Rendering.object([
                 ("file", .string(path)), ("bytes", .integer(Int64(archive.count))),
