@@ -34,4 +34,20 @@ import Testing
         let refusal = #expect(throws: Refusal.self) { try parse(name, body) }
         #expect(refusal?.status == status)
     }
+
+    @Test func aProjectsActionsTakeTheFieldsOfAForm() throws {
+        let parse = { (name: String, text: String) in
+            try ProjectAction(name, JSON(parsing: Array(text.utf8)))
+        }
+        #expect(
+            try parse("scale", #"{"service":"web","replicas":"3"}"#)
+                == .scale(service: "web", replicas: 3))
+        #expect(try parse("restart", "{}") == .restart(service: nil))
+        for (name, text) in [
+            ("scale", #"{"service":"web","replicas":-1}"#), ("rollback", "{}"), ("edit", "{}"),
+        ] {
+            #expect(throws: Refusal.self) { try parse(name, text) }
+        }
+        #expect(ProjectAction.pattern(finding: #"a.1 (é\E"#) == #"(?i)a\.1\ \(é\\E"#)
+    }
 }

@@ -1,6 +1,6 @@
 // The JSON API, and the session's token.
 
-export const session = { user: "", write: false, onEnd: () => {} };
+export const session = { user: "", write: false, projects: null, onEnd: () => {} };
 
 async function send(method, path, body, signal) {
   const headers = { Authorization: `Bearer ${localStorage.getItem("token") || ""}` };
@@ -15,17 +15,19 @@ export async function call(method, path, body) {
   return (await send(method, path, body)).json();
 }
 
-export function get(path, query = {}) {
+export function withQuery(path, query) {
   const pairs = Object.entries(query).filter(([, value]) => value);
-  return call("GET", `${path}?${pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&")}`);
+  return `${path}?${pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&")}`;
 }
+
+export const get = (path, query = {}) => call("GET", withQuery(path, query));
 
 export const act = (action, request = {}) => call("POST", `actions/${action}`, JSON.stringify(request));
 
 export async function signIn(request) {
   const answer = await call("POST", "session", JSON.stringify(request));
   localStorage.setItem("token", answer.token);
-  Object.assign(session, { user: answer.user, write: answer.write });
+  Object.assign(session, { user: answer.user, write: answer.write, projects: answer.projects });
 }
 
 // Reads server-sent events until the stream ends. EventSource cannot send the token.

@@ -5,6 +5,8 @@ import { application } from "./applications.js";
 import { machine, machines } from "./machines.js";
 import { overview } from "./overview.js";
 import { Page } from "./page.js";
+import { project } from "./project.js";
+import { projects } from "./projects.js";
 import { releases } from "./releases.js";
 import { timeline, unit, units } from "./units.js";
 import { code, field, h, timeText } from "./view.js";
@@ -13,7 +15,7 @@ import { code, field, h, timeText } from "./view.js";
 const silenceLimit = 5000;
 const $ = (selector) => document.querySelector(selector);
 const pages = new Map([["machines", [machines, machine]], ["units", [units, unit]], ["releases", [releases]],
-  ["timeline", [timeline, timeline]], ["applications", [units, application]]]);
+  ["timeline", [timeline, timeline]], ["applications", [units, application]], ["projects", [projects, project]]]);
 const live = { changes: -1, heard: Date.now(), fresh: Date.now(), stale: null, stream: null };
 let page = new Page();
 
@@ -23,7 +25,8 @@ function show(title, build) {
   document.title = `${title} · Martlet`;
   $("main").replaceChildren(...[build()].flat());
   $("nav").hidden = $("#sign-out").hidden = !session.user;
-  $("#user").textContent = session.user && session.user + (session.write ? "" : " (read-only)");
+  for (const item of document.querySelectorAll("nav a")) item.hidden = Boolean(session.projects) && item.hash !== "#/projects";
+  $("#user").textContent = session.user && session.user + (session.write || session.projects ? "" : " (read-only)");
   page.refresh();
 }
 
@@ -31,6 +34,7 @@ function navigate() {
   if (location.hash.startsWith("#ticket=")) return start();
   if (!session.user) return undefined;
   const [, section = "", name = ""] = location.hash.split("/");
+  if (session.projects && section !== "projects") return location.replace("#/projects");
   const render = (pages.get(section) || [])[name ? 1 : 0] || overview;
   let title = "Overview";
   for (const item of document.querySelectorAll("nav a")) {

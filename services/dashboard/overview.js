@@ -1,6 +1,7 @@
 import { get } from "./api.js";
 import { applicationTable } from "./applications.js";
 import { problemList } from "./problems.js";
+import { projectCards } from "./projects.js";
 import { versionChart } from "./version-chart.js";
 import { rolloutSummary } from "./releases.js";
 import { badge, bar, card, code, counted, empty, events, h, link, list, muted, number, tone } from "./view.js";
@@ -13,9 +14,12 @@ function banner(data) {
     more > 0 && muted(`and ${number(more)} more`));
 }
 
-function applications(data) {
-  return card(["Applications", data.application_count > 0 && h("a", { href: "#/units" }, `All ${number(data.application_count)}`)],
-    data.applications.length ? applicationTable(data.applications) : empty("Start one with ", code("martlet run IMAGE"), "."));
+function applications({ projects, other_applications: others, application_count: count }) {
+  const all = h("a", { href: "#/units" }, `All ${number(count)}`);
+  return [projectCards(projects.rows.slice(0, 12)),
+    projects.total > 12 && h("a", { href: "#/projects" }, `All ${number(projects.total)} projects`),
+    others.length > 0 && card([projects.total ? "Other applications" : "Applications", all], applicationTable(others)),
+    !projects.total && !count && card("Projects", empty("Deploy one with ", code("martlet compose up"), "."))];
 }
 
 function tile(label, { good, total }, href) {
@@ -43,7 +47,7 @@ function store(data) {
 export function overview(page) {
   const chart = versionChart(page);
   return page.region(() => get("overview"), (data) => [
-    banner(data), applications(data),
+    banner(data), ...applications(data),
     h("div.tiles", {}, tile("Machines online", data.machines, "#/machines"), tile("Units healthy", data.units, "#/units"),
       tile("Services available", data.services, "#/units"), tile("Store members", data.store)),
     data.rollout && data.rollout.active && card([`Rollout of version ${data.rollout.version}`,

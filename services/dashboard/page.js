@@ -2,7 +2,7 @@
 
 import { button, empty, h, muted, number } from "./view.js";
 
-const focusable = "a, button, input";
+const focusable = "a, button, input, select";
 
 export class Page {
   constructor() {

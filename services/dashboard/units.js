@@ -1,7 +1,7 @@
 import { follow, get } from "./api.js";
 import { applicationTable, unitTable } from "./applications.js";
 import { searchBox } from "./page.js";
-import { badge, bytes, card, code, empty, events, h, link, list, muted, number, table } from "./view.js";
+import { age, badge, bytes, card, code, empty, events, h, link, list, muted, number, table } from "./view.js";
 
 const logLines = 1000;
 
@@ -13,13 +13,6 @@ function serviceTable(rows) {
     Service: (row) => h("span.name", {}, row.service), Healthy: (row) => badge(`${row.healthy} of ${row.total}`, state(row)),
     Instances: (row) => list(row.instances.map(instance)),
   }, rows);
-}
-
-// The time is in seconds since 1970.
-function age(time) {
-  const seconds = Math.max(0, Date.now() / 1000 - time);
-  const [size, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([size]) => seconds >= 2 * size) || [1, "s"];
-  return `${Math.floor(seconds / size)} ${unit} old`;
 }
 
 const volumeTable = (rows) => table({
@@ -72,11 +65,13 @@ export function unit(page, name) {
 export function timeline(page, name) {
   const filters = { unit: searchBox("Unit", name), machine: searchBox("Machine") };
   const until = h("input", { type: "datetime-local", "aria-label": "Show events before" });
+  const steps = h("input", { type: "checkbox" });
   const region = page.region(() => get("events", {
     unit: filters.unit.value && (/\.[a-z]+$/.test(filters.unit.value) ? filters.unit.value : `${filters.unit.value}.service`),
-    machine: filters.machine.value, before: until.value && new Date(until.value).getTime(), fold: 1,
+    machine: filters.machine.value, before: until.value && new Date(until.value).getTime(), fold: 1, steps: steps.checked,
   }), events);
-  for (const input of [filters.unit, filters.machine, until]) input.oninput = region.load;
-  return [h("div.row", {}, h("h1", {}, "Timeline"), filters.unit, filters.machine, h("label.check", {}, muted("Before"), until)),
+  for (const input of [filters.unit, filters.machine, until, steps]) input.oninput = region.load;
+  return [h("div.row", {}, h("h1", {}, "Timeline"), filters.unit, filters.machine, h("label.check", {}, muted("Before"), until),
+    h("label.check", {}, steps, muted("Steps of deployments"))),
     h("section.card", {}, region)];
 }

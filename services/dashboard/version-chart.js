@@ -1,10 +1,10 @@
 /* global Chart */
 import { counted, h, timeText } from "./view.js";
 
-const colors = ["#4c7cf0", "#1fa97a", "#e39a24", "#a36be8", "#e5659a", "#22a5c4", "#8aa32b", "#d9683a", "#8790a3"];
+export const colors = ["#4c7cf0", "#1fa97a", "#e39a24", "#a36be8", "#e5659a", "#22a5c4", "#8aa32b", "#d9683a", "#8790a3"];
 const ink = "#7d869a";
 
-function options(first, last) {
+export function chartOptions(first, last) {
   const label = (value) => timeText(value).split(", ")[last - first > 2 * 86400e3 ? 0 : 1];
   const grid = { color: `${ink}26`, drawBorder: false };
   return {
@@ -43,7 +43,7 @@ export function versionChart(page) {
     queueMicrotask(() => {
       if (chart) chart.destroy();
       const range = [points[0].time * 1000, points[points.length - 1].time * 1000];
-      chart = new Chart(canvas, { type: "line", data: { datasets }, options: options(...range) });
+      chart = new Chart(canvas, { type: "line", data: { datasets }, options: chartOptions(...range) });
     });
     return element;
   };

@@ -13,11 +13,11 @@ export function h(tag, properties, ...children) {
 }
 
 const tones = {
-  good: ["ready", "running", "healthy", "updated", "complete", "leader", "follower", "good", "succeeded"],
+  good: ["ready", "running", "healthy", "updated", "complete", "leader", "follower", "good", "succeeded", "deployed", "served", "valid"],
   bad: ["offline", "failing", "failed", "halted", "unreachable", "critical", "bad", "error", "crash-loop", "unhealthy"],
   warn: ["pending", "paused", "cordoned", "draining", "rolling back", "rolled back", "warning", "trial", "not-ready", "exited", "unknown", "candidate",
-    "recovering"],
-  busy: ["updating", "rebooting", "starting", "offered", "downloading", "downloaded", "installed", "request", "pulling"],
+    "recovering", "rolling-back", "rolled-back", "refused", "self-signed"],
+  busy: ["updating", "rebooting", "starting", "offered", "downloading", "downloaded", "installed", "request", "pulling", "deploying", "removing"],
 };
 
 export const tone = (state) => Object.keys(tones).find((name) => tones[name].includes(state)) || "idle";
@@ -52,6 +52,13 @@ export function timeText(milliseconds) {
 
 export const time = (milliseconds) => (milliseconds ? h("time", {}, timeText(milliseconds)) : "");
 
+// The time is in seconds since 1970.
+export function age(since) {
+  const seconds = Math.max(0, Date.now() / 1000 - since);
+  const [size, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([size]) => seconds >= 2 * size) || [1, "s"];
+  return `${Math.floor(seconds / size)} ${unit} old`;
+}
+
 // `columns` maps each heading to a function of the row.
 export function table(columns, rows) {
   const head = h("tr", {}, Object.keys(columns).map((name) => h("th", { scope: "col" }, name)));
@@ -68,12 +75,14 @@ export function events(rows) {
   if (!rows.length) return empty("No events yet. Placements, updates and health changes appear here.");
   const subject = (event) => {
     if (event.kind === "request") return h("strong", {}, event.user);
+    if (event.stage) return link("projects", event.project);
     const machine = event.machine && link("machines", event.machine);
     return event.units.length ? [link("units", event.units[0]), machine && [" on ", machine]] : machine;
   };
   return h("ul.events", {}, rows.map((event) => h("li", {},
-    time(event.time_ms), badge(event.kind, event.warning ? "warning" : event.kind),
-    h("span", {}, subject(event), " ", event.text, event.count > 1 && muted(` (${event.count} times since ${timeText(event.first_time_ms)})`)))));
+    time(event.time_ms), badge(event.stage ? "project" : event.kind, event.warning ? "warning" : event.kind),
+    h("span", {}, subject(event), " ", event.stage ? event.text.replace(/^project '[^']*' /, "") : event.text,
+      event.count > 1 && muted(` (${event.count} times since ${timeText(event.first_time_ms)})`)))));
 }
 
 // A button that is disabled while `action` runs, and shows its error.

@@ -1,11 +1,11 @@
 /// What the dashboard shows and allows; see docs/reference/dashboard.md for its API.
 ///
 /// - `DashboardView` answers the API's queries from a `ClusterView` and the timeline.
-/// - `DashboardAction` parses a request to change something.
+/// - `DashboardAction` and `ProjectAction` parse a request to change something.
 /// - `SignInLimiter`, `SessionTable` and `RequestOrigin` decide which requests are refused.
 /// - `VersionHistory` is the number of machines for each version over time.
 ///
-/// Imports: `Timeline`, `OmahaServer`, `UpdateEngine`, `Volumes`, `UnitFiles`, `Wire`, `Base`. Never:
+/// Imports: `Timeline`, `Projects`, `IngressModel`, `OmahaServer`, `UpdateEngine`, `Volumes`, `UnitFiles`, `Wire`, `Base`. Never:
 /// sockets, clocks, the store.
 internal import Base
 

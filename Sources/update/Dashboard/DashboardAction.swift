@@ -54,7 +54,7 @@ package enum DashboardAction: Equatable, Sendable {
 }
 
 /// The fields of a request's body.
-private struct Fields {
+struct Fields {
     let request: JSON
     let files: [String]
     let folder: String

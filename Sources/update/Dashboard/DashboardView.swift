@@ -14,15 +14,19 @@ package struct DashboardView: Sendable {
         (self.cluster, self.events, self.now) = (cluster, events, now)
     }
 
-    /// The newest first. `before` is in milliseconds since 1970.
+    /// The newest first. `before` is in milliseconds since 1970. Folded events of the whole cluster or of a
+    /// project have the steps of deployments only on request.
     package func timeline(
-        machine: String? = nil, unit: String? = nil, before: Int64 = .max, limit: Int,
-        isFolded: Bool = false
+        machine: String? = nil, unit: String? = nil, project: String? = nil, before: Int64 = .max,
+        limit: Int,
+        isFolded: Bool = false, hasSteps: Bool = false
     ) -> JSON {
         let ordered = events.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
-        let chosen = Timeline.select(ordered, machine: machine, unit: unit).filter {
+        var chosen = Timeline.select(ordered, machine: machine, unit: unit).filter {
             $0.time < before
         }
+        if let project { chosen = Timeline.select(chosen, project: project) }
+        if isFolded, !hasSteps, machine ?? unit == nil { chosen = Timeline.withoutSteps(chosen) }
         return .array(
             Timeline.entries(chosen, isFolded: isFolded).suffix(limit).reversed().map(\.json))
     }

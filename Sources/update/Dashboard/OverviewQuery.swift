@@ -11,12 +11,17 @@ extension DashboardView {
         let voters = store.members.filter { !$0.isLearner }
         let services = serviceRows
         let running = applications.filter { $0.job == nil }
+        let plain = applications.filter {
+            cluster.projects[String($0.name.prefix { $0 != ":" })] == nil
+        }
         return JSON([
             "health": .string(problems.hasError ? "critical" : problems.health),
             "problem_count": .count(problems.count),
             "problems": .array(problems.prefix(Page.size).map(DashboardView.json)),
             "application_count": .count(applications.count),
             "applications": .array(applications.sortedByNeed.prefix(Page.size / 10).map(\.json)),
+            "projects": projects(Page(search: "", offset: 0)),
+            "other_applications": .array(plain.sortedByNeed.prefix(Page.size / 10).map(\.json)),
             "machines": ratio(cluster.machines.count, names.count),
             "units": ratio(
                 running.reduce(0) { $0 + min($1.healthy, $1.desired) },

@@ -21,7 +21,7 @@ enum Limits {
     static let dashboardConnections = 200
     static let streams = 100
     /// Operations that run at once, including those that follow a log.
-    static let operations = 24
+    static let operations = 64
     /// For the repeated check of a session's password and permissions, which delays a page.
     static let permissionTimeout = Instant.Span.seconds(3)
     static let memberInterval = Instant.Span.seconds(2)
@@ -31,6 +31,8 @@ enum Limits {
     static let storeCall = Instant.Span.seconds(5)
     /// The lines with which a log begins.
     static let logLines: UInt32 = 200
+    /// The most lines that are sent at once.
+    static let logBurst = 1_500
     static let requestBody = 8 << 10
     /// Bytes of an uploaded file and of one of its parts, and the number of files.
     static let upload = 1 << 30

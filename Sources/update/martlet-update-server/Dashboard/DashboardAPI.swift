@@ -9,48 +9,7 @@ import Wire
 
 /// The routes under /api/; see docs/reference/dashboard.md.
 final class DashboardAPI {
-    private struct Request {
-        let exchange: Exchange
-        let path: [String]
-        let query: [String: String]
-        let token: String
-
-        init(_ exchange: Exchange) throws(Refusal) {
-            func decode(_ text: Substring) throws(Refusal) -> String {
-                guard let bytes = try? Escape.decode(Array(text.utf8)[...], plusIsBlank: false),
-                    !bytes.contains(0)
-                else { throw Refusal(400, "invalid escape in the URL") }
-                return String(decoding: bytes, as: UTF8.self)
-            }
-            let halves = exchange.target.split(separator: "?", maxSplits: 1)
-            self.exchange = exchange
-            path = try halves[0].split(separator: "/").dropFirst().map(decode)
-            var query: [String: String] = [:]
-            for pair in halves.dropFirst().first?.split(separator: "&") ?? [] {
-                let parts = try pair.split(separator: "=", maxSplits: 1).map(decode)
-                if parts.count == 2 { query[parts[0]] = parts[1] }
-            }
-            for name in ["offset", "size", "limit", "before"] {
-                guard let text = query[name], Int(text).map({ $0 < 0 }) ?? true else { continue }
-                throw Refusal(400, "'\(name)' must be a whole number that is not negative")
-            }
-            self.query = query
-            token = String((exchange.header("authorization") ?? "").trimmingPrefix("Bearer "))
-        }
-
-        func number(_ name: String) -> Int? { query[name].flatMap { Int($0) } }
-        var page: Page { Page(search: query["search"] ?? "", offset: number("offset") ?? 0) }
-
-        func json() throws(Refusal) -> JSON {
-            guard exchange.body.count <= Limits.requestBody,
-                let json = try? JSON(
-                    parsing: exchange.body.isEmpty ? Array("{}".utf8) : exchange.body)
-            else {
-                throw Refusal(400, "the body must be JSON of at most \(Limits.requestBody) bytes")
-            }
-            return json
-        }
-    }
+    private typealias Request = DashboardRequest
 
     private let mirror: DashboardMirror
     private let sessions: Sessions
@@ -67,6 +26,7 @@ final class DashboardAPI {
         (self.mirror, self.sessions, self.operations, self.uploads) = (
             mirror, sessions, operations, uploads
         )
+        sessions.projectNames = { [unowned mirror] in mirror.view.cluster.projects.keys.sorted() }
         timer = Timer(on: loop) { [unowned self] _ in tick() }
         timer?.start(every: Limits.changeInterval)
     }
@@ -77,33 +37,37 @@ final class DashboardAPI {
             return try sessions.signIn(
                 try request.json(), from: "\(exchange.listenerNumber)", allowsGuest: allowsGuest
             ) {
-                exchange.answer(
-                    $0.map {
-                        JSON([
-                            "token": .string($1), "user": .string($0.user),
-                            "write": .bool($0.mayWrite),
-                        ])
-                    })
+                exchange.answer($0.map { .object([.init("token", .string($1))] + $0.members) })
             }
         }
         sessions.find(request.token) { [self] result in
             do throws(Refusal) {
                 let session = try result.get()
                 guard !exchange.isOver else { return }
-                exchange.method == "GET" ? try read(request, session) : try change(request, session)
+                try route(request, session)
             } catch {
                 exchange.refuse(error)
             }
         }
     }
 
+    private func route(_ request: Request, _ session: Sessions.Session) throws(Refusal) {
+        guard request.path.first != "projects" else {
+            let routes = ProjectRoutes(
+                request: request, session: session, view: mirror.view, operations: operations)
+            return try routes.handle { () throws(Refusal) in try open(request, isOfChanges: false) }
+        }
+        guard session.projects == nil || [["session"], ["changes"]].contains(request.path) else {
+            throw Refusal(403, "'\(session.user)' may see only projects")
+        }
+        request.exchange.method == "GET" ? try read(request, session) : try change(request, session)
+    }
+
     private func read(_ request: Request, _ session: Sessions.Session) throws(Refusal) {
         let (view, exchange, path) = (mirror.view, request.exchange, request.path)
         let name = path.dropFirst().first ?? ""
         switch (path.first ?? "", path.count, path.last ?? "") {
-        case ("session", 1, _):
-            exchange.answer(
-                JSON(["user": .string(session.user), "write": .bool(session.mayWrite)]))
+        case ("session", 1, _): exchange.answer(.object(session.members))
         case ("changes", 1, _): try open(request, isOfChanges: true).send(status)
         case ("overview", 1, _): exchange.answer(view.overview(mirror.database, mirror.history))
         case ("machines", 1, _): exchange.answer(view.machines(request.page))
@@ -123,9 +87,7 @@ final class DashboardAPI {
         case ("units", 3, "why"):
             try operations.explain(unit: name, as: session) { exchange.answer($0) }
         case ("units", 3, "log"):
-            guard session.password != nil || session.mayWrite else {
-                throw Refusal(403, "guests cannot read logs; sign in with 'martlet dashboard'")
-            }
+            try session.requireUser(to: "read logs")
             try operations.followLogs(of: name, as: session) {
                 () throws(Refusal) in try open(request, isOfChanges: false)
             }
@@ -139,9 +101,11 @@ final class DashboardAPI {
             exchange.answer(
                 view.timeline(
                     machine: request.query["machine"], unit: request.query["unit"].map(fullName),
+                    project: request.query["project"],
                     before: Int64(request.number("before") ?? .max),
                     limit: min(max(1, request.number("limit") ?? 200), 1_000),
-                    isFolded: request.query["fold"] != nil))
+                    isFolded: request.query["fold"] != nil, hasSteps: request.query["steps"] != nil)
+            )
         default: throw Refusal(404, "there is no such route")
         }
     }

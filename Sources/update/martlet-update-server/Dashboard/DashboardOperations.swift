@@ -4,6 +4,7 @@ import ClusterModel
 import ClusterOperations
 import Dashboard
 import EventLoop
+import Logs
 import OmahaServer
 import Records
 import RolloutEngine
@@ -30,7 +31,7 @@ final class DashboardOperations {
 
     /// Counts an operation as running until `end` is called. A session without a password acts as
     /// this server.
-    private func begin(
+    func begin(
         _ verb: String, as session: Sessions.Session, note: @escaping (String) -> Void = { _ in }
     ) throws(Refusal) -> (caller: Caller, end: () -> Void) {
         guard running < Limits.operations else {
@@ -50,7 +51,7 @@ final class DashboardOperations {
         return (caller, end)
     }
 
-    private func run(
+    func run(
         _ verb: String, as session: Sessions.Session, then: @escaping Then,
         _ operation: (Caller, @escaping Completion<JSON>) -> Void
     ) throws(Refusal) {
@@ -59,6 +60,13 @@ final class DashboardOperations {
             end()
             then(result.mapError { Refusal($0.isDenied ? 403 : 409, $0.message) })
         }
+    }
+
+    /// The server's own identity, under the user's name.
+    func own(for session: Sessions.Session) -> Caller {
+        Caller(
+            server, CallPolicy(timeout: Limits.storeCall), from: .dashboard(session.user), verb: ""
+        ) { _ in }
     }
 
     // MARK: Queries
@@ -108,42 +116,15 @@ final class DashboardOperations {
             })
     }
 
-    /// Sends each line of the unit's logs to the stream, until that is closed. A failure is its last line.
+    /// Sends each line of the unit's journal to the stream, until that is closed.
     func followLogs(
         of unit: String, as session: Sessions.Session, into open: () throws(Refusal) -> EventStream
     ) throws(Refusal) {
-        weak var opened: EventStream?
-        let (caller, end) = try begin("journal", as: session) {
-            opened?.send(.string("martlet: \($0)"))
-        }
-        let stream: EventStream
-        do { stream = try open() } catch {
-            end()
-            throw error
-        }
-        opened = stream
-        var reader: JournalReader?
-        stream.onClose = {
-            reader.take()?.close()
-            end()
-        }
-        let finish: Completion<Never> = { [loop = server.loop] result in
-            if case .failure(let error) = result {
-                stream.send(.string("martlet: \(error.message)"))
-            }
-            loop.nextTurn { stream.close() }
-        }
-        find(unit, with: [.jobs], as: caller, else: finish) { name, view in
-            guard stream.onClose != nil else { return }
-            let ticket = CallTicket(lines: Limits.logLines, follow: true)
-            reader = JournalReader(caller, name, ticket) { text in
-                for line in text.split(separator: 0x0A) {
-                    stream.send(.string(TerminalText.escape(Array(line), keepingLayout: true)))
-                }
-            }
-            reader?.onFailure = { finish(.failure($0)) }
-            reader?.connect(at: view)
-            reader?.follow(in: nil)
+        let feed = try LogFeed(self, as: session, isPlainText: true, into: open)
+        find(unit, with: JournalReader.kinds, as: feed.caller, else: feed.end) { name, view in
+            let ticket = CallTicket(
+                lines: Limits.logLines, follow: true, journal: JournalRequest(withSystem: true))
+            feed.start(.unit(name), ticket, view, in: nil)
         }
     }
 

@@ -14,16 +14,33 @@ final class Sessions {
         /// Nil after a sign-in with a ticket; operations then run as this server.
         let password: String?
         fileprivate(set) var mayWrite: Bool
+        /// Nil unless the user may read only these, and not the cluster's state.
+        fileprivate(set) var projects: Set<String>?
         /// The revision at which its ticket was written.
         fileprivate var ticketRevision: Int64 = 0
 
         fileprivate init(user: String, password: String?, mayWrite: Bool) {
             (self.user, self.password, self.mayWrite) = (user, password, mayWrite)
         }
+
+        var isGuest: Bool { password == nil && !mayWrite }
+
+        var members: [JSON.Member] {
+            [
+                .init("user", .string(user)), .init("write", .bool(mayWrite)),
+                .init("projects", projects.map { .array($0.sorted().map(JSON.string)) } ?? .null),
+            ]
+        }
+
+        func requireUser(to what: String) throws(Refusal) {
+            guard isGuest else { return }
+            throw Refusal(403, "guests cannot \(what); sign in with 'martlet dashboard'")
+        }
     }
 
     typealias Then = (Result<Session, Refusal>) -> Void
 
+    var projectNames: () -> [String] = { [] }
     private let client: Client
     private let connect: (Client::Credentials) -> Client
     /// By the hash of the token.
@@ -160,8 +177,12 @@ final class Sessions {
             operation: .deleteRange(DeleteRangeRequest(key: SystemKeys.releaseRollout)))
         own.transact(TxnRequest(compare: never, success: reads), policy) { result in
             if case .failure(let failure) = result {
-                return finish(.failure(Sessions.refusal(failure)))
+                guard failure.code == .notPermitted else {
+                    return finish(.failure(Sessions.refusal(failure)))
+                }
+                return self.findProjects(of: session, own, policy, else: failure, then: finish)
             }
+            session.projects = nil
             own.transact(TxnRequest(compare: never, success: [write]), policy) { result in
                 // No answer says nothing about the user's permissions.
                 if case .failure(let failure) = result, Sessions.refusal(failure).status == 503 {
@@ -173,12 +194,39 @@ final class Sessions {
         }
     }
 
+    /// For a user who may not read the cluster's state. It fails with `denial` if there is none.
+    private func findProjects(
+        of session: Session, _ own: Client, _ policy: CallPolicy, else denial: ClientFailure,
+        then: @escaping Then
+    ) {
+        let names = projectNames()
+        var (found, open, failure) = (Set<String>(), names.count, ClientFailure?.none)
+        guard open > 0 else { return then(.failure(Sessions.refusal(denial))) }
+        for name in names {
+            let request = RangeRequest(
+                key: SystemKeys.projects + Array("\(name):".utf8), countOnly: true)
+            own.range(request, policy) { result in
+                switch result {
+                case .success: found.insert(name)
+                case .failure(let error): if error.code != .notPermitted { failure = error }
+                }
+                open -= 1
+                guard open == 0 else { return }
+                if let failure = failure ?? (found.isEmpty ? denial : nil) {
+                    return then(.failure(Sessions.refusal(failure)))
+                }
+                (session.projects, session.mayWrite) = (found, false)
+                then(.success(session))
+            }
+        }
+    }
+
     private static func refusal(_ failure: ClientFailure) -> Refusal {
         switch failure.code {
         case .notPermitted?:
             Refusal(
                 403,
-                "this user may not read the cluster's state; see 'martlet role grant ROLE read --cluster-state'"
+                "this user may read neither the cluster's state nor a project; see 'martlet role grant ROLE read --cluster-state'"
             )
         case nil, .noLeader?: Refusal(503, "cannot ask the store: \(failure.message)")
         default: Refusal(401, "wrong user name or password")
