@@ -56,10 +56,13 @@ import Testing
             let isWhole = generator.below(3) == 0
             let nodes = terrain.lookup.find(Self.handful(keys), pages: isWhole, by: &signposts)
             for (index, key) in keys.enumerated() {
-                let stored = terrain.lookup.stored(key.span, at: nodes[index])?.array
+                let stored = terrain.lookup.stored(key.span, at: nodes[index])?.array ?? []
                 let record = counting.view.get(.current, key.span) { $0?.array }
-                // Behind a record stands its checksum.
-                try #require(record != nil && stored?.dropLast(4) == record?[...], "\(key)")
+                // Behind a record stands its checksum. In a debug build, `==` takes far longer.
+                let isSame = record.map {
+                    stored.count == $0.count + 4 && memcmp(stored, $0, $0.count) == 0
+                }
+                try #require(isSame == true, "\(key)")
             }
         }
     }

@@ -69,20 +69,21 @@ enum IterationRule {
         let swift = files.filter(\.isSwift)
         return Set(swift.map(\.targetName)).sorted().flatMap { target in
             let mine = swift.filter { $0.targetName == target }
-            let shared = Set(mine.flatMap { unordered(in: $0.code, privately: false) })
+            let declared = mine.map { unordered(in: $0.code) }
+            let shared = Set(declared.joined().filter { !$0.isPrivate }.map(\.name))
                 .subtracting(mine.flatMap { ordered(in: $0.code) })
-            return mine.flatMap { file in
-                violations(file, names: shared.union(unordered(in: file.code, privately: true)))
+            return zip(mine, declared).flatMap { file, own in
+                violations(file, names: shared.union(own.map(\.name)))
             }
         }
     }
 
-    /// Names declared with a type of unknown order; `privately` those of this file alone.
-    static func unordered(in code: String, privately: Bool) -> [String] {
+    /// Names declared with a type of unknown order.
+    static func unordered(in code: String) -> [(name: String, isPrivate: Bool)] {
         let declared =
             #/(private |fileprivate )?(?:private\(set\) )?\b(?:var|let) (\w+)\s*(?::\s*(?:\[[^\]\[]*(?:\[[^\]]*\])?[^\]\[]*:[^\]]*\]|(?:Swift\.)?(?:Dictionary|Set)<)|=\s*(?:\[\s*:\s*\]|\[[\w.]+\s*:\s*[\w.\[\]]+\]\s*\(|(?:Swift\.)?(?:Dictionary|Set)\b))/#
             .wordBoundaryKind(.simple)
-        return code.matches(of: declared).filter { privately || $0.1 == nil }.map { String($0.2) }
+        return code.matches(of: declared).map { (String($0.2), $0.1 != nil) }
     }
 
     static func ordered(in code: String) -> [String] {

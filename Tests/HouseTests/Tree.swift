@@ -24,8 +24,8 @@ struct SourceFile {
     var isSwift: Bool { path.hasSuffix(".swift") }
 
     func lines(of text: String) -> [(number: Int, text: Substring)] {
-        text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
-            .map { ($0.offset + 1, $0.element) }
+        text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+            .enumerated().map { ($0.offset + 1, Substring($0.element)) }
     }
 
     /// A regular expression is slow, so a rule gives it only the lines that have a certain word.
