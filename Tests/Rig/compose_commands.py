@@ -81,7 +81,7 @@ def test_a_project_is_set_up_and_looked_after():
     assert "no user 'ann'" in compose(folder, "exec", "-u", "ann", "app", "id", code=126).stderr
     assert "no program 'tar'" in compose(folder, "exec", "app", "tar", code=127).stderr
     assert "no directory '/none'" in compose(folder, "exec", "-w", "/none", "app", "id", code=126).stderr
-    assert "Started" in compose(folder, "logs", "--since", "1h", "-t", "app").stdout
+    assert "Started" in compose(folder, "logs", "--since", "1h", "-t", "--system", "app").stdout
     assert compose(folder, "logs", "--since", "2100-01-01", "app").stdout == ""
     until("only the service has the volume", lambda: rows("daily_data")[0]["units"] == ["daily:app.service"])
 

@@ -5,6 +5,7 @@ usage: container_limits.py IMAGE.raw
 
 import gzip
 import io
+import json
 import pathlib
 import subprocess
 import sys
@@ -28,6 +29,20 @@ services:
     pull_policy: never
     command: sh -c "trap exit TERM; touch /ready; sleep 999 & wait"
     healthcheck: {test: [CMD, test, -e, /ready], interval: 2s, timeout: 60s}
+"""
+HUNGRY = b"""\
+services:
+  app:
+    image: localhost/probe
+    pull_policy: never
+    init: true
+    mem_limit: 64m
+    cpus: 0.5
+    volumes: [data:/data]
+    command: >-
+      sh -c "until [ -e /data/eat ]; do dd if=/dev/zero of=/data/file bs=64k count=4 conv=fsync 2>/dev/null; sleep 0.3;
+      done; rm /data/eat; echo eating; exec dd if=/dev/zero of=/dev/null bs=150M count=1"
+volumes: {data: {}}
 """
 GREEDY = ["dd", "if=/dev/zero", "of=/dev/null", "bs=150M", "count=1"]
 RULES = b"""\
@@ -102,6 +117,34 @@ def check_health():
     print("ok a Compose service passes its health check", flush=True)
 
 
+def check_usage():
+    """Only here does the kernel count a cgroup's memory and disk, and kill for its limit."""
+    compose = ["martlet", "compose", "-p", "hungry"]
+
+    def output(*words):
+        done = run(*words, check=False)
+        return (done.stdout + done.stderr).decode()
+
+    def usage():
+        return next(iter(json.loads(run(*compose, "stats", "--json").stdout)["services"]), {})
+
+    run(*compose, "-f", "-", "up", "--timeout", "5m", stdin=HUNGRY)
+    app = until("its writes are counted", lambda: (row := usage()).get("disk_write") and row, patience=120)
+    assert (app["cpu_limit"], app["memory_limit"]) == (0.5, 64 << 20) and 0 < app["memory"] < 64 << 20, app
+    assert app["cpu"] > 0 and app["network_in"] is not None and app["oom_kills"] == 0, app
+    run(*compose, "exec", "-T", "app", "touch", "/data/eat")
+    for words in ([*compose, "ps"], [*compose, "stats"], [*compose, "logs"], ["martlet", "events"]):
+        until(f"{words} name the cause", lambda words=words: "out of memory" in output(*words), patience=180)
+    assert usage()["oom_kills"] == 1
+    run(*compose, "down", "--volumes", "--yes", "--timeout", "5m")
+    greedy = {"image": "localhost/probe", "pull_policy": "never", "mem_limit": "64m", "command": GREEDY}
+    for keys in ({}, {"deploy": {"mode": "replicated-job"}, "restart": "no"}):
+        file = json.dumps({"services": {"app": greedy | keys}}).encode()
+        done = run(*compose, "-f", "-", "up", "--timeout", "10m", stdin=file, check=False)
+        assert done.returncode == 1 and b"killed: out of memory" in done.stderr.splitlines()[-1], done.stderr
+    print("ok usage is counted, and a kill for lack of memory is called that", flush=True)
+
+
 def check_iptables():
     """The image has the kernel's modules for the rules of a VPN or of fail2ban."""
     archive = io.BytesIO()
@@ -134,6 +177,7 @@ def main(image):
     assert run("cat", "/proc/sys/vm/max_map_count").stdout == b"1048576\n"
     check_compose()
     check_health()
+    check_usage()
     check_iptables()
 
 

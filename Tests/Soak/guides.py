@@ -40,6 +40,16 @@ spec:
     metadata: {labels: {app: hello}}
     spec: {containers: [{name: hello, image: "hello:1"}]}
 """
+LOG_SERVER = """
+import http.server, sys
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        with open(sys.argv[2], "ab") as file:
+            file.write(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send_response(204)
+        self.end_headers()
+http.server.HTTPServer((sys.argv[1], 8103), Handler).serve_forever()
+"""
 pending = Pending("cluster")
 
 
@@ -113,6 +123,9 @@ def test_compose():
     assert "No module named 'jsno'" in step("compose", "break", failing=1)[-1]
     assert "Welcome to" in site("/")
     subprocess.run(["sed", "-i", "s/^import jsno/import json/", PROJECT / SHOP.code], check=True)
+    step("compose", "history")
+    assert SHOP.greeting in site("/")
+    up()
     add_to_project("compose", "replicas.yaml")
     step("compose", "scale")
     assert replicas()["healthy"] == 4
@@ -131,9 +144,30 @@ def test_compose():
 def test_logs():
     step("logs", "ps")
     assert "ready to accept connections" in step("logs", "logs")[0]
+    assert "jsno" in step("logs", "crashed")[0]
+    step("logs", "stats")
     step("logs", "exec")
     assert (PROJECT / "PG_VERSION").read_text() == "17\n"
     step("logs", "events")
+    ship_logs()
+
+
+def ship_logs():
+    """The server is down at first, and a machine's unit is restarted meanwhile."""
+    received, path = FOLDER / "journal.jsonl", save("logs", "ship-logs.service")
+    path.write_text(path.read_text().replace("https://logs.example.org", f"http://{acme.BRIDGE}:8103"))
+    step("logs", "ship")
+    until("it has tried", lambda: "curl:" in martlet("logs", "ship-logs", "--machine", "n1").stdout)
+    sh("n1", "systemctl restart ship-logs")
+    received.touch()
+    rig("spawn", sys.executable, "-c", LOG_SERVER, acme.BRIDGE, received)
+    wanted = {json.loads(line)["__CURSOR"] for line in compose("logs", "--tail", "all", "--json").stdout.splitlines()}
+
+    def cursors():
+        return {json.loads(line)["__CURSOR"] for line in received.read_text().split("\n")[:-1]}
+
+    until("all of the project's lines have arrived", lambda: wanted and wanted <= cursors())
+    martlet("unit", "destroy", "ship-logs", "--yes")
 
 
 def test_ingress():

@@ -127,4 +127,5 @@ def main(machines: int) -> None:
         rig("down")
 
 
-main(int(sys.argv[1]))
+if __name__ == "__main__":
+    main(int(sys.argv[1]))

@@ -1,0 +1,120 @@
+"""A project's logs, usage, history and ports, from the CLI and from its page in Chromium. The tests run in order."""
+
+import json
+import os
+import sys
+
+from clusters import TWO_WITH_REGISTRY
+from compose_units import compose, create
+from container_images import fetch
+from dashboard_pages import browser, serve
+from image_nodes import main, needs, rig, until
+from project_commands import forwarded, press, running
+from releases import FOLDER, martlet, query
+
+PROJECT = FOLDER / "diary"
+SCRIPT = r"""
+echo "release $RELEASE starts with $(cat /run/secrets/key)"
+[ "$RELEASE" != bad ] || { echo "Traceback: <img src=x onerror=alert(1)>"; exit 1; }
+printf '10%%\rERROR a\n\033[31mERROR\033[0m \351\n'
+[ "$RELEASE" != 2 ] || printf 'long%040000d end\n' 0
+trap exit TERM; nc -ll -p 7 -e cat & wait
+"""
+# It sends more than all buffers hold, closes its side, and must get everything back.
+ECHO = """
+import os, socket, sys, threading
+data, link = os.urandom(6_000_000), socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+threading.Thread(target=lambda: (link.sendall(data), link.shutdown(socket.SHUT_WR))).start()
+assert link.makefile("rb").read() == data
+"""
+
+
+def setup():
+    web = {"command": ["sh", "-c", SCRIPT], "env_file": "release", "secrets": ["key"], "mem_limit": "64m"}
+    web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}, "update_config": {"monitor": "1s"}}
+    create("diary", {"web": web}, secrets={"key": {"file": "key"}})
+
+
+def cleanup():
+    compose(PROJECT, "down", "--volumes", "--yes")
+
+
+def deploy(release, code=0):
+    (PROJECT / "release").write_text(f"RELEASE={release}\n")
+    (PROJECT / "key").write_text(f"key {release}")
+    return compose(PROJECT, "up", code=code)
+
+
+def messages(*words):
+    return [line.split(" | ", 1)[1] for line in compose(PROJECT, "logs", *words).stdout.splitlines()]
+
+
+def history():
+    return json.loads(compose(PROJECT, "history", "--json").stdout)["deployments"]
+
+
+def test_logs_outlive_containers():
+    deploy("bad", code=1)
+    crash = ["release bad starts with key bad", "Traceback: <img src=x onerror=alert(1)>"]
+    assert messages("web", "--tail", "2") == crash
+    with running("logs", "-f", "-n", "0", "diary:web") as printed:
+        for release in ("1", "2"):
+            deploy(release)
+            until("the new container is followed", lambda release=release: f"release {release} starts" in printed())
+        assert printed().count("starts") == 2, printed()
+    assert messages("--grep", "error")[-2:] == [r"10%\x0dERROR a", r"ERROR \xe9"]
+    assert [len(line) for line in messages("--grep", "^long0+ end$", "--tail", "1")] == [40_008]
+    stamp = messages("-t", "--grep", "release 1")[0].split()[0]
+    assert messages("--since", stamp, "--grep", "starts") == [f"release {n} starts with key {n}" for n in "12"]
+    assert set(messages("--until", stamp, "--grep", "starts")) == {"release bad starts with key bad"}
+    assert any("Started" in line for line in messages("--system"))
+    assert "no service 'wbe'" in compose(PROJECT, "logs", "wbe", code=1).stderr
+    assert "invalid --grep" in compose(PROJECT, "logs", "--grep", "(", code=2).stderr
+    shown = [line for line in martlet("events").stdout.splitlines() if "diary" in line]
+    assert len(shown[-3:]) == 3 and "asked to deploy" in shown[-3] and "deployed at version 3" in shown[-1], shown
+    assert "has a new unit file" in martlet("events", "--steps").stdout
+
+
+@needs(test_logs_outlive_containers)
+def test_a_port_is_forwarded_and_usage_is_shown():
+    with forwarded("diary:web", 7) as (port, _):
+        rig("outside", sys.executable, "-c", ECHO, str(port))
+    with forwarded("diary:web", 8) as (port, printed):
+        rig("outside", "curl", "--silent", f"http://127.0.0.1:{port}/", check=False)
+        until("it names the cause", lambda: "nothing listens on port 8" in printed())
+    (web,) = query("stats", "diary:web")["services"]
+    assert web["memory"] > 100_000 and web["memory_limit"] == 64 << 20 and web["network_in"] is not None, web
+    assert [replica["machine"] for replica in web["replicas"]] == ["n2"]
+    assert 'martlet_unit_memory_limit_bytes{project="diary",service="web"' in fetch("n2", "127.0.0.1:4405/metrics")
+
+
+@needs(test_logs_outlive_containers)
+def test_a_rollback_needs_no_source():
+    assert [(row["result"], row["user"]) for row in history()] == [("deployed", "root")] * 2 + [("rolled-back", "root")]
+    done = martlet("compose", "-p", "diary", "rollback")
+    assert "volumes stay as they are" in done.stderr, done.stderr
+    assert messages("--grep", "starts")[-1] == "release 1 starts with key 1"
+
+    page = browser()
+    page.open(serve())
+    page.click("diary", ".projects")
+    page.type("[type=search]", "traceback: <img")
+    until("only matches are shown", lambda: "starts" not in (text := page.text(".log")) and "onerror" in text)
+    page.sees("of 64.0 MiB", "table")
+    press(page, "Roll back to version 3")
+    page.sees("volumes stay as they are", "dialog")
+    press(page, "Roll back")
+    page.sees("version 5 is deployed")
+    assert messages("--grep", "starts")[-1] == "release 2 starts with key 2"
+    assert history()[0]["user"] == "root (dashboard)"
+    assert page.errors() == [] and page.run("return document.querySelectorAll('main img').length") == 0
+
+
+def test_a_support_bundle_without_anything_fails():
+    words = ("support-bundle", FOLDER / "empty.tar", "--timeout", "2s", "--config", os.devnull)
+    done = martlet(*words, "--host", "10.99.0.1:2390", "--ca", FOLDER / "cluster" / "pki" / "ca.crt", code=1)
+    assert "nothing was collected" in done.stderr and not (FOLDER / "empty.tar").exists(), done.stderr
+
+
+if __name__ == "__main__":
+    main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)
