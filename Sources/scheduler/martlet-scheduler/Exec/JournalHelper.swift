@@ -108,7 +108,12 @@ struct JournalHelper {
 
     /// The line that ends with the current entry.
     private mutating func entry() throws -> JournalEntry? {
-        try joiner.join(record) { [journal] in journal.fields }.flatMap(entry(of:))
+        // Each look at a field searches the entry, and the message is needed twice.
+        let (journal, message) = (journal, journal.field("MESSAGE"))
+        let record = JournalRecord(time: journal.time) {
+            $0 == "MESSAGE" ? message : journal.field($0)
+        }
+        return try joiner.join(record) { journal.fields }.flatMap(entry(of:))
     }
 
     private mutating func pastEntry() throws -> JournalEntry? {
