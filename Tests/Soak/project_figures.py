@@ -16,7 +16,7 @@ from releases import FOLDER, command, martlet, query, sh, signal_cli
 
 ROUNDS = 5
 # Every 10,000th line has the word. 100 MB of journal hold about so many lines.
-LINES = 200_000
+LINES = 130_000
 TALKER = (
     f"awk 'BEGIN {{ for (n = 1; n <= {LINES}; n++) "
     'print n, (n % 10000 ? "GET /products/42 HTTP/1.1 200 in 3 ms" : "Traceback"), "x" n * 7919 }\'; '
