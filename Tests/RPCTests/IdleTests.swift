@@ -6,9 +6,14 @@ import Testing
 import Wire
 
 @Suite(.serialized) struct IdleTests {
+    /// It gets a process of its own, because the memory of other tests would count too.
+    @Test func manyIdleConnectionsCostLittle() async {
+        await #expect(processExitsWith: .success) { try IdleTests().holdConnections() }
+    }
+
     /// Both ends live in this process, so each connection takes two descriptors: 4,500 connections
     /// here, and 10,000 where 21,000 descriptors are allowed.
-    @Test func manyIdleConnectionsCostLittle() throws {
+    private func holdConnections() throws {
         var limit = rlimit()
         getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
         limit.rlim_cur = limit.rlim_max
