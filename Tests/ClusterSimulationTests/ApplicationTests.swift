@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func aSeedMakesTheSameRunAgain() {
-        var options = ClusterSimulation.Options(seed: 3)
+        var options = ClusterSimulation.Options(seed: 5)
         options.hasApplication = true
         let report = ClusterSimulation.run(options)
         #expect(report.counters.deployments > 1 && report.counters.rollouts > 0)

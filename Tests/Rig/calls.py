@@ -131,7 +131,7 @@ def test_a_units_words_are_read_from_anywhere():
     martlet("n1", "machine", "drain", here)
     until("it has moved", lambda: home() not in (None, here))
     there = home()
-    assert any(line.split()[3] == there for line in reader.stdout), "it ended before"
+    assert any(line.split()[1] == there for line in reader.stdout), "it ended before"
     node(other(here), "pkill", "-INT", "-x", "martlet")
     reader.communicate(timeout=PATIENCE)
     martlet("n1", "machine", "uncordon", here)

@@ -71,7 +71,9 @@ def test_logs_outlive_containers():
     assert "no service 'wbe'" in compose(PROJECT, "logs", "wbe", code=1).stderr
     assert "invalid --grep" in compose(PROJECT, "logs", "--grep", "(", code=2).stderr
     shown = [line for line in martlet("events").stdout.splitlines() if "diary" in line]
-    assert len(shown[-3:]) == 3 and "asked to deploy" in shown[-3] and "deployed at version 3" in shown[-1], shown
+    # The CLI records its request while the leader records the start, so either may come first.
+    start = " ".join(shown[-3:-1])
+    assert "asked to deploy" in start and "as version 3" in start and "deployed at version 3" in shown[-1], shown
     assert "has a new unit file" in martlet("events", "--steps").stdout
 
 

@@ -258,6 +258,10 @@ def assert_displays_agree(shop):
     until("it is explained", lambda: "crash loop" in martlet("unit", "why", "crash").stdout)
     until("the ban is explained", lambda: "banned from" in martlet("unit", "why", "secret").stdout)
     browser = watch.start()
+    # The overview has a card for a project, and a row for any other application.
+    project, is_project, _ = shop.unit("web@").partition(":")
+    browser.sees(project, ".projects" if is_project else "table")
+    browser.click("Units", "nav")
     browser.click(shop.unit("web@"), "table")
     browser.sees("is unhealthy", ".banner")
     browser.sees(shop.unit("web@3"), "table")

@@ -40,7 +40,7 @@ def start():
     browser = Browser()
     atexit.register(browser.close)
     browser.open(link)
-    browser.sees("web@.service", "table")
+    browser.sees("Machines online", ".tiles")
     return browser
 
 
