@@ -116,12 +116,14 @@ import Wire
                 unit: "a@1.service", history: UsagePoint.encode([point(7, cpu: 100, memory: 9)])),
             UnitUsage(
                 unit: "a@2.service", history: UsagePoint.encode([point(900, cpu: 300, memory: 2)])),
+            UnitUsage(
+                unit: "a@3.service", current: UsagePoint.encode([point(901, cpu: 7, memory: 1)])),
         ]
         var report = UsageReport(["m1": .success(MachineUsage(units: units))], ClusterView())
         report.keep({ _ in true }, asAverages: true)
         let service = report.services[0]
         #expect(service.total.cpu == 200 && service.total.memory == 9 << 10)
-        #expect(service.replicas.map(\.figures.cpu) == [100, 300])
+        #expect(service.replicas.map(\.figures.cpu) == [100, 300, 7])
     }
 
     @Test func metricsLeaveOutWhatIsNotCounted() {

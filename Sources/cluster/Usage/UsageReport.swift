@@ -122,9 +122,9 @@ package struct UsageReport: Sendable {
                 < ($1.usage.unit.utf8.count, $1.usage.unit, $1.machine)
         }
         let replicas = ordered.compactMap { machine, usage in
-            (showsAverages
-                ? average(UsagePoint.decode(usage.history))
-                : UsagePoint.decode(usage.current).first).map { point in
+            // A replica in its first minute has only its present figures.
+            ((showsAverages ? average(UsagePoint.decode(usage.history)) : nil)
+                ?? UsagePoint.decode(usage.current).first).map { point in
                     var figures = UsageFigures(point, [usage])
                     figures.volumeBytes = size {
                         $0.machine == machine && $0.units.contains(usage.unit)
