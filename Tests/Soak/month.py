@@ -224,12 +224,15 @@ def test_the_logs_of_a_container_that_has_moved():
     assert len({line.split()[1] for line in lines}) == 2 and times == sorted(times), lines
 
 
+def usage_times():
+    return {point[0] for row in api("projects/lab/usage?minutes=60")["services"] for point in row["history"]}
+
+
 def test_an_os_rollout():
-    began = time.time()
+    earlier = until("a past minute has usage", lambda: {t for t in usage_times() if t < time.time() - 60}, 180, pause=2)
     martlet("update", "rollout", bundle("2"), "--soak", "10s", "--yes", "--timeout", "20m")
     assert {row["version"] for row in query("machine", "list")} == {"2"} and redis("get", "order") == "real"
-    points = api("projects/lab/usage?minutes=60")["services"]
-    assert any(point[0] < began - 60 for row in points for point in row["history"]), "a reboot has lost the usage"
+    assert earlier <= usage_times(), "a reboot has lost the usage"
 
 
 def api(path):
