@@ -84,8 +84,9 @@ package struct DeploymentPlan {
         }
         restartDependents(request)
         restartEdited(request)
+        let history = DeploymentHistory(of: request.project, view)
         for index in entries.indices where request.origin.verb == .rollback {
-            entries[index].holdBackRun(DeploymentHistory(of: request.project, view), at: now)
+            entries[index].holdBackRun(history, at: now)
         }
         addOthers(request, judge)
         try findReplaced()
@@ -105,8 +106,7 @@ package struct DeploymentPlan {
             tags, request.autoUpdated, request.origin
         )
         if previous.isActive {
-            record.completed = DeploymentHistory(of: request.project, view).jobs(
-                among: previous.services, previous)
+            record.completed = history.jobs(among: previous.services, previous)
         }
         if request.origin.verb == .rollback {
             record.tags = tags.rejecting(entries, version: request.origin.target)
