@@ -2,7 +2,7 @@ package import Base
 internal import UnitFiles
 package import Wire
 
-/// An entry as a journal has it, and whose words it holds.
+/// An entry as a journal has it, and which program wrote it.
 package struct JournalRecord {
     /// In microseconds since 1970.
     package let time: UInt64

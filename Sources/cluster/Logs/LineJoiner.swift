@@ -5,7 +5,7 @@ package struct LineJoiner {
 
     /// The matches that find such pieces.
     package static let marks = ["CONTAINER_PARTIAL_MESSAGE=true", "_LINE_BREAK=line-max"]
-    /// conmon also marks the last words of a container that has no line feed, and those are shorter.
+    /// conmon also marks a container's last output if it has no line feed, and that is shorter.
     private static let piece = 8_000
     private static let start = Array("MESSAGE=".utf8)
 

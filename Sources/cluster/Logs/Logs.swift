@@ -3,7 +3,7 @@
 /// - `LogSource` says which units are meant, whether or not they still exist.
 /// - `LogFilter` turns what a journal has into the entries that a ticket asks for, and `LinePattern`
 ///   is its search.
-/// - `JournalRecord` says whose words an entry has, and `LineJoiner` mends the lines that were cut.
+/// - `JournalRecord` says which program wrote an entry, and `LineJoiner` joins lines that were split.
 /// - `EntryDecoder` reads a machine's answer, and `LogMerge` orders those of all machines by time.
 /// - `LogLine` is an entry with its machine, and how it is shown.
 ///

@@ -3,7 +3,7 @@
 /// - `TimelineEvent` is one entry. It is stored as JSON under `Timeline.prefix`, in the order of the
 ///   store's revisions.
 /// - `TimelineRecorder` turns changes of the cluster's keys into events.
-/// - `ProjectNews` words the stages of a deployment, and `Timeline.withoutSteps` hides what lies between.
+/// - `ProjectNews` describes the stages of a deployment, and `Timeline.withoutSteps` hides what lies between.
 /// - `TimelineBacklog` holds events until they are written.
 /// - `Timeline.select` chooses the events of a machine or a unit, and `Timeline.entries` folds repeats.
 ///
