@@ -250,6 +250,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     VolumeLedger.self,
     MachineMark.self,
     Assignment.self,
+    Confinement.self,
     UnitReport.self,
     Verdict.self,
     TreeRequest.self,

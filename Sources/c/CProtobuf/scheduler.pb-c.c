@@ -907,6 +907,51 @@ void   martlet__scheduler__assignment__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__assignment__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__confinement__init
+                     (Martlet__Scheduler__Confinement         *message)
+{
+  static const Martlet__Scheduler__Confinement init_value = MARTLET__SCHEDULER__CONFINEMENT__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__confinement__get_packed_size
+                     (const Martlet__Scheduler__Confinement *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__confinement__pack
+                     (const Martlet__Scheduler__Confinement *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__confinement__pack_to_buffer
+                     (const Martlet__Scheduler__Confinement *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__Confinement *
+       martlet__scheduler__confinement__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__Confinement *)
+     protobuf_c_message_unpack (&martlet__scheduler__confinement__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__confinement__free_unpacked
+                     (Martlet__Scheduler__Confinement *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__confinement__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__unit_report__init
                      (Martlet__Scheduler__UnitReport         *message)
 {
@@ -1692,7 +1737,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[21] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[22] =
 {
   {
     "id",
@@ -1946,11 +1991,24 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "confines_units",
+    34,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, confines_units),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
   18,   /* field[18] = architecture */
   1,   /* field[1] = boot */
+  21,   /* field[21] = confines_units */
   15,   /* field[15] = copies_volumes */
   4,   /* field[4] = cpu */
   12,   /* field[12] = has_network */
@@ -1977,7 +2035,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 20, 14 },
   { 25, 16 },
   { 30, 17 },
-  { 0, 21 }
+  { 0, 22 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -1987,7 +2045,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  21,
+  22,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   5,  martlet__scheduler__machine_record__number_ranges,
@@ -3076,7 +3134,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_mark__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[8] =
+static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_descriptors[9] =
 {
   {
     "text",
@@ -3174,8 +3232,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__assignment__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "confinement",
+    11,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Assignment, confinement),
+    &martlet__scheduler__confinement__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__assignment__field_indices_by_name[] = {
+  8,   /* field[8] = confinement */
   5,   /* field[5] = ended */
   6,   /* field[6] = exit_code */
   4,   /* field[4] = machine_id */
@@ -3189,7 +3260,7 @@ static const ProtobufCIntRange martlet__scheduler__assignment__number_ranges[2 +
 {
   { 1, 0 },
   { 10, 7 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
 {
@@ -3199,11 +3270,114 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   "Martlet__Scheduler__Assignment",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Assignment),
-  8,
+  9,
   martlet__scheduler__assignment__field_descriptors,
   martlet__scheduler__assignment__field_indices_by_name,
   2,  martlet__scheduler__assignment__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_descriptors[6] =
+{
+  {
+    "memory",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, memory),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cpu",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, cpu),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "disk",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, disk),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "processes",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, processes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "domains",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduler__Confinement, n_domains),
+    offsetof(Martlet__Scheduler__Confinement, domains),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "grants",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduler__Confinement, n_grants),
+    offsetof(Martlet__Scheduler__Confinement, grants),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__confinement__field_indices_by_name[] = {
+  1,   /* field[1] = cpu */
+  2,   /* field[2] = disk */
+  4,   /* field[4] = domains */
+  5,   /* field[5] = grants */
+  0,   /* field[0] = memory */
+  3,   /* field[3] = processes */
+};
+static const ProtobufCIntRange martlet__scheduler__confinement__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.Confinement",
+  "Confinement",
+  "Martlet__Scheduler__Confinement",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__Confinement),
+  6,
+  martlet__scheduler__confinement__field_descriptors,
+  martlet__scheduler__confinement__field_indices_by_name,
+  1,  martlet__scheduler__confinement__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__confinement__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[15] =

@@ -36,6 +36,7 @@ typedef struct Martlet__Scheduler__VolumeStamp Martlet__Scheduler__VolumeStamp;
 typedef struct Martlet__Scheduler__VolumeLedger Martlet__Scheduler__VolumeLedger;
 typedef struct Martlet__Scheduler__MachineMark Martlet__Scheduler__MachineMark;
 typedef struct Martlet__Scheduler__Assignment Martlet__Scheduler__Assignment;
+typedef struct Martlet__Scheduler__Confinement Martlet__Scheduler__Confinement;
 typedef struct Martlet__Scheduler__UnitReport Martlet__Scheduler__UnitReport;
 typedef struct Martlet__Scheduler__Verdict Martlet__Scheduler__Verdict;
 
@@ -425,10 +426,14 @@ struct  Martlet__Scheduler__MachineRecord
    * It takes CallTicket.journal, and the tickets for a namespace's logs and to connect to a port.
    */
   protobuf_c_boolean takes_service_calls;
+  /*
+   * It checks and confines the units whose assignments have a Confinement.
+   */
+  protobuf_c_boolean confines_units;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0 }
 
 
 /*
@@ -764,10 +769,50 @@ struct  Martlet__Scheduler__Assignment
    */
   size_t n_volumes;
   Martlet__Scheduler__VolumeGrant **volumes;
+  /*
+   * Present if the unit's namespace is confined.
+   */
+  Martlet__Scheduler__Confinement *confinement;
 };
 #define MARTLET__SCHEDULER__ASSIGNMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__assignment__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0,NULL }
+    , (char *)protobuf_c_empty_string, MARTLET__SCHEDULER__ASSIGNMENT_TARGET__GONE, 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0,NULL, NULL }
+
+
+/*
+ * What the units of one namespace may do and use. Only root writes it, to "\0confined/NAME:".
+ * The leader copies it into their assignments, and each machine checks them against it.
+ */
+struct  Martlet__Scheduler__Confinement
+{
+  ProtobufCMessage base;
+  /*
+   * The limits of all its units on one machine. Zero means no limit. Bytes.
+   */
+  uint64_t memory;
+  /*
+   * Millicores.
+   */
+  uint32_t cpu;
+  /*
+   * Bytes, of volumes and of what containers write to their own file systems.
+   */
+  uint64_t disk;
+  uint32_t processes;
+  /*
+   * The hosts that it may serve, such as "shop.example" or "*.shop.example".
+   */
+  size_t n_domains;
+  char **domains;
+  /*
+   * The exceptions from the list of allowed keys, such as "port=25".
+   */
+  size_t n_grants;
+  char **grants;
+};
+#define MARTLET__SCHEDULER__CONFINEMENT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__confinement__descriptor) \
+    , 0, 0, 0, 0, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Scheduler__UnitReport
@@ -1232,6 +1277,25 @@ Martlet__Scheduler__Assignment *
 void   martlet__scheduler__assignment__free_unpacked
                      (Martlet__Scheduler__Assignment *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__Confinement methods */
+void   martlet__scheduler__confinement__init
+                     (Martlet__Scheduler__Confinement         *message);
+size_t martlet__scheduler__confinement__get_packed_size
+                     (const Martlet__Scheduler__Confinement   *message);
+size_t martlet__scheduler__confinement__pack
+                     (const Martlet__Scheduler__Confinement   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__confinement__pack_to_buffer
+                     (const Martlet__Scheduler__Confinement   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__Confinement *
+       martlet__scheduler__confinement__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__confinement__free_unpacked
+                     (Martlet__Scheduler__Confinement *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__UnitReport methods */
 void   martlet__scheduler__unit_report__init
                      (Martlet__Scheduler__UnitReport         *message);
@@ -1332,6 +1396,9 @@ typedef void (*Martlet__Scheduler__MachineMark_Closure)
 typedef void (*Martlet__Scheduler__Assignment_Closure)
                  (const Martlet__Scheduler__Assignment *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__Confinement_Closure)
+                 (const Martlet__Scheduler__Confinement *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__UnitReport_Closure)
                  (const Martlet__Scheduler__UnitReport *message,
                   void *closure_data);
@@ -1370,6 +1437,7 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__volume_stamp__descri
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__verdict__descriptor;
 

@@ -705,6 +705,8 @@ package struct MachineRecord: WireMessage {
     /// It takes CallTicket.journal, and the tickets for a namespace's logs and to connect to a
     /// port.
     package var takesServiceCalls: Bool
+    /// It checks and confines the units whose assignments have a Confinement.
+    package var confinesUnits: Bool
 
     package init() { self.init(id: "") }
 
@@ -729,7 +731,8 @@ package struct MachineRecord: WireMessage {
         keepsMounts: Bool = false,
         architecture: String = "",
         takesContainerCalls: Bool = false,
-        takesServiceCalls: Bool = false
+        takesServiceCalls: Bool = false,
+        confinesUnits: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -752,6 +755,7 @@ package struct MachineRecord: WireMessage {
         self.architecture = architecture
         self.takesContainerCalls = takesContainerCalls
         self.takesServiceCalls = takesServiceCalls
+        self.confinesUnits = confinesUnits
     }
 }
 
@@ -794,6 +798,7 @@ extension MachineRecord: @unsafe Packed {
         architecture = unsafe String(unpacking: raw.architecture)
         takesContainerCalls = unsafe raw.takes_container_calls != 0
         takesServiceCalls = unsafe raw.takes_service_calls != 0
+        confinesUnits = unsafe raw.confines_units != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -819,6 +824,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.architecture = arena.copy(architecture)
         unsafe raw.takes_container_calls = takesContainerCalls ? 1 : 0
         unsafe raw.takes_service_calls = takesServiceCalls ? 1 : 0
+        unsafe raw.confines_units = confinesUnits ? 1 : 0
     }
 }
 
@@ -1557,6 +1563,8 @@ package struct Assignment: WireMessage {
     package var exitCode: Int32
     /// Empty from older schedulers, and in a machine's local state.
     package var volumes: [VolumeGrant]
+    /// Present if the unit's namespace is confined.
+    package var confinement: Confinement?
 
     package init() { self.init(text: "") }
 
@@ -1568,7 +1576,8 @@ package struct Assignment: WireMessage {
         machineID: String = "",
         ended: Bool = false,
         exitCode: Int32 = 0,
-        volumes: [VolumeGrant] = []
+        volumes: [VolumeGrant] = [],
+        confinement: Confinement? = nil
     ) {
         self.text = text
         self.target = target
@@ -1578,6 +1587,7 @@ package struct Assignment: WireMessage {
         self.ended = ended
         self.exitCode = exitCode
         self.volumes = volumes
+        self.confinement = confinement
     }
 }
 
@@ -1607,6 +1617,7 @@ extension Assignment: @unsafe Packed {
         ended = unsafe raw.ended != 0
         exitCode = unsafe raw.exit_code
         volumes = unsafe Array(unpacking: raw.volumes, raw.n_volumes)
+        confinement = unsafe Confinement?(unpacking: raw.confinement)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__Assignment, _ arena: MessageArena) {
@@ -1619,6 +1630,79 @@ extension Assignment: @unsafe Packed {
         unsafe raw.exit_code = exitCode
         unsafe raw.n_volumes = volumes.count
         unsafe raw.volumes = arena.copy(volumes)
+        unsafe raw.confinement = arena.copy(confinement)
+    }
+}
+
+/// What the units of one namespace may do and use. Only root writes it, to "\0confined/NAME:".
+/// The leader copies it into their assignments, and each machine checks them against it.
+package struct Confinement: WireMessage {
+    /// The limits of all its units on one machine. Zero means no limit. Bytes.
+    package var memory: UInt64
+    /// Millicores.
+    package var cpu: UInt32
+    /// Bytes, of volumes and of what containers write to their own file systems.
+    package var disk: UInt64
+    package var processes: UInt32
+    /// The hosts that it may serve, such as "shop.example" or "*.shop.example".
+    package var domains: [String]
+    /// The exceptions from the list of allowed keys, such as "port=25".
+    package var grants: [String]
+
+    package init() { self.init(memory: 0) }
+
+    package init(
+        memory: UInt64 = 0,
+        cpu: UInt32 = 0,
+        disk: UInt64 = 0,
+        processes: UInt32 = 0,
+        domains: [String] = [],
+        grants: [String] = []
+    ) {
+        self.memory = memory
+        self.cpu = cpu
+        self.disk = disk
+        self.processes = processes
+        self.domains = domains
+        self.grants = grants
+    }
+}
+
+extension Confinement {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension Confinement: @unsafe Packed {
+    package static var name: StaticString { "Confinement" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__Confinement>) {
+        unsafe martlet__scheduler__confinement__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__Confinement) {
+        self.init()
+        memory = unsafe raw.memory
+        cpu = unsafe raw.cpu
+        disk = unsafe raw.disk
+        processes = unsafe raw.processes
+        domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
+        grants = unsafe Array(unpacking: raw.grants, raw.n_grants)
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__Confinement, _ arena: MessageArena) {
+        unsafe raw.memory = memory
+        unsafe raw.cpu = cpu
+        unsafe raw.disk = disk
+        unsafe raw.processes = processes
+        unsafe raw.n_domains = domains.count
+        unsafe raw.domains = arena.copy(domains)
+        unsafe raw.n_grants = grants.count
+        unsafe raw.grants = arena.copy(grants)
     }
 }
 
