@@ -1,3 +1,4 @@
+internal import ClusterModel
 internal import Join
 internal import Wire
 
@@ -18,11 +19,5 @@ enum MachineRolePermissions {
             + own.filter { $0.key != work }
             + writable.map { Permission(prefix: $0, .readWrite) }
             + [Permission(prefix: SystemKeys.secrets, .read)]
-    }
-}
-
-extension Permission {
-    init(prefix: [UInt8], _ mode: PermissionMode) {
-        self.init(space: .keys, mode: mode, key: prefix, rangeEnd: SystemKeys.end(of: prefix))
     }
 }

@@ -62,7 +62,7 @@ package struct RoleAddVerb: Verb {
             $0.addRole(RoleAddRequest(name: name), session.retryPolicy, then: $1)
         }
         let permissions =
-            (unitsOf.map(RoleAddVerb.permissions) ?? [])
+            (unitsOf.map(ProjectRole.permissions) ?? [])
             + (machine.map(MachineRolePermissions.all) ?? [])
         guard !permissions.isEmpty else {
             return session.print(
@@ -75,29 +75,6 @@ package struct RoleAddVerb: Verb {
             "warning: role '\(name)' is root on the machines: its units can run as root on a "
                 + "member, and read every secret there. Grant it only to users whom you trust "
                 + "with the whole cluster")
-    }
-
-    /// To manage a namespace's units, project and secrets, read their logs and run commands in them.
-    fileprivate static func permissions(unitsOf namespace: String) -> [Permission] {
-        let tickets = ["journal", "exec"].map {
-            Permission(prefix: SystemKeys.tickets + Array("\($0)/\(namespace):".utf8), .write)
-        }
-        let kinds = RecordKind.scheduling + RecordKind.progress + [.volumes, .projects, .history]
-        let earlier = Permission(
-            prefix: SystemKeys.historyUnits + Array("\(namespace):".utf8), .read)
-        let secrets = Permission(
-            prefix: SystemKeys.secrets + Array("\(namespace):".utf8), .readWrite)
-        let writable = [SystemKeys.units, SystemKeys.projects]
-        return kinds.prefixes(of: namespace).map {
-            Permission(prefix: $0, writable.contains(where: $0.starts) ? .readWrite : .read)
-        } + tickets + imagePermissions(of: namespace) + [earlier, secrets]
-    }
-
-    /// Every image can be read, but only those of the namespace can be pushed and removed.
-    private static func imagePermissions(of namespace: String) -> [Permission] {
-        let kinds: [RecordKind] = [.pushedImages, .imagePins]
-        return kinds.prefixes(of: namespace).map { Permission(prefix: $0, .read) }
-            + [Permission(prefix: ImageKey.prefix(of: namespace), .write)]
     }
 }
 
@@ -213,7 +190,7 @@ package struct RoleGrantVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        var permissions = unitsOf.map(RoleAddVerb.permissions) ?? []
+        var permissions = unitsOf.map(ProjectRole.permissions) ?? []
         if unitsOf == nil { permissions = try permissionOptions.permissions() }
         guard unitsOf == nil || (try? permissionOptions.permissions()) == nil else {
             throw .usage("--units-of cannot be combined with another permission")
