@@ -22,7 +22,7 @@ struct PlacementHarness {
 
     mutating func machine(
         _ name: String, labels: [String] = [], cpu: Int = 4_000, memory: Int = 8 << 30,
-        isDraining: Bool = false
+        isDraining: Bool = false, takesSecretVariables: Bool = false
     ) {
         var machine = Machine(
             name: name, id: "id-" + name,
@@ -30,6 +30,7 @@ struct PlacementHarness {
                 let halves = label.split(separator: "=").map(String.init)
                 return .init(halves[0], halves[1])
             }, cpu: cpu, memory: memory)
+        machine.takesSecretVariables = takesSecretVariables
         machine.isDraining = isDraining
         machine.isCordoned = isDraining
         placement.set(machine: name, machine, at: now)

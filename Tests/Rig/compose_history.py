@@ -5,12 +5,13 @@ import os
 import sys
 
 from clusters import TWO_WITH_REGISTRY
-from compose_units import compose, create
+from compose_units import WAIT, compose, create
+from compose_units import deploy as change
 from container_images import fetch
 from dashboard_pages import browser, serve
-from image_nodes import main, needs, rig, until
+from image_nodes import main, needs, node, reboot, rig, slow, until
 from project_commands import forwarded, press, running
-from releases import FOLDER, martlet, query
+from releases import FOLDER, martlet, query, sh
 
 PROJECT = FOLDER / "diary"
 SCRIPT = r"""
@@ -28,11 +29,27 @@ threading.Thread(target=lambda: (link.sendall(data), link.shutdown(socket.SHUT_W
 assert link.makefile("rb").read() == data
 """
 
+ENVIRON = ("od", "-An", "-v", "-tx1", "/proc/self/environ")
+# podman itself would act on the last two.
+VALUES = {"LINES": "planted-one\r\n \"é\" \\ $HOME %n\n", "EMPTY": "", "a.b[0]": " planted-two "}
+VALUES |= {"CONTAINERS_CONF": "/planted-three", "TMPDIR": "/none"}
+
+
+def env_file(values):
+    return "".join(f"{name}={json.dumps(value, ensure_ascii=False)}\n" for name, value in values.items()).replace(
+        "$", "$$"
+    )
+
+
+def variables(done):
+    """From the output of ENVIRON."""
+    return dict(entry.split("=", 1) for entry in bytes.fromhex(done.stdout).decode().split("\0") if entry)
+
 
 def setup():
-    web = {"command": ["sh", "-c", SCRIPT], "env_file": "release", "secrets": ["key"], "mem_limit": "64m"}
+    web = {"command": ["sh", "-c", SCRIPT], "env_file": ["release", "values"], "secrets": ["key"], "mem_limit": "64m"}
     web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}, "update_config": {"monitor": "1s"}}
-    create("diary", {"web": web}, secrets={"key": {"file": "key"}})
+    create("diary", {"web": web}, {"values": env_file(VALUES)}, secrets={"key": {"file": "key"}})
 
 
 def cleanup():
@@ -78,6 +95,25 @@ def test_logs_outlive_containers():
 
 
 @needs(test_logs_outlive_containers)
+def test_variables_reach_the_container_and_nothing_else():
+    got = variables(compose(PROJECT, "exec", "-T", "web", "--", *ENVIRON))
+    assert got.items() >= VALUES.items() and not any("MARTLET_SECRET" in name for name in got), got
+    # Health checks and hooks are run like this.
+    assert variables(node("n2", "podman", "exec", "diary_web-1", *ENVIRON)).items() >= VALUES.items()
+    assert sh("n2", "podman exec diary_web-1 ls /run/secrets") == "key"
+    got = variables(compose(PROJECT, "run", "-T", "-e", "OWN=planted-four", "web", "--", *ENVIRON))
+    assert got.items() >= (VALUES | {"OWN": "planted-four"}).items(), got
+    assert "SecretEnvironment=LINES:1" in martlet("unit", "cat", "diary:web@").stdout
+    assert history()[0]["services"][0]["changes"] == ["Environment (RELEASE)", "Secret"], history()[0]
+    martlet("store", "backup", FOLDER / "diary.backup")
+    assert b"planted-" not in (FOLDER / "diary.backup").read_bytes()
+    places = "/var/lib/martlet/store /run/systemd/system /run/systemd/martlet/quadlets /proc/[0-9]*/cmdline"
+    for name in ("n1", "n2"):
+        found = sh(name, f"set +e; grep -rlsa 'plante[d]-' {places}; journalctl -a | grep 'plante[d]-'; true")
+        assert found == "", found
+
+
+@needs(test_logs_outlive_containers)
 def test_a_port_is_forwarded_and_usage_is_shown():
     with forwarded("diary:web", 7) as (port, _):
         rig("outside", sys.executable, "-c", ECHO, str(port))
@@ -110,6 +146,29 @@ def test_a_rollback_needs_no_source():
     assert messages("--grep", "starts")[-1] == "release 2 starts with key 2"
     assert history()[0]["user"] == "root (dashboard)"
     assert page.errors() == [] and page.run("return document.querySelectorAll('main img').length") == 0
+
+
+@slow
+def test_checks_and_hooks_have_the_variables_and_a_reboot_needs_no_store():
+    check = ["sh", "-c", '[ "${#PASSWORD}" = 9 ]']
+    web = {"command": WAIT, "healthcheck": {"test": ["CMD", *check]}, "post_start": [{"command": check}]}
+    web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}}
+    folder = create("vault", {"web": web | {"environment": {"PASSWORD": "planted-0"}}}, {"values": "PASSWORD=planted-1"})
+    compose(folder, "up")
+    assert "Environment (PASSWORD)" in change(folder, environment={}, env_file="values").stdout
+    assert "nothing to change" in compose(folder, "up").stdout
+    listing = ("secret", "list", "--namespace", "vault")
+    until("the first version's value is a secret too", lambda: "web.env.2" in martlet(*listing).stdout)
+    compose(folder, "rollback")
+    assert "planted" not in martlet("unit", "cat", "vault:web@").stdout
+    rig("cut", "n1", "n2")
+    reboot("n2")
+    question = ("podman", "exec", "vault_web-1", "sh", "-c", "echo $PASSWORD")
+    until("it runs again", lambda: node("n2", *question, check=False).stdout == "planted-0\n")
+    rig("heal", "n1", "n2")
+    martlet("health", "--wait", "--timeout", "2m")
+    compose(folder, "down")
+    assert sh("n2", "grep -rl 'plante[d]-0' /var/lib/martlet /run/systemd/martlet || true") == ""
 
 
 def test_a_support_bundle_without_anything_fails():

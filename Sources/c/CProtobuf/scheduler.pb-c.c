@@ -1737,7 +1737,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[22] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[24] =
 {
   {
     "id",
@@ -2003,6 +2003,30 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "takes_secret_variables",
+    50,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, takes_secret_variables),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "takes_project_calls",
+    51,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, takes_project_calls),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -2025,17 +2049,20 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
   19,   /* field[19] = takes_container_calls */
+  23,   /* field[23] = takes_project_calls */
+  22,   /* field[22] = takes_secret_variables */
   20,   /* field[20] = takes_service_calls */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[5 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[6 + 1] =
 {
   { 1, 0 },
   { 17, 13 },
   { 20, 14 },
   { 25, 16 },
   { 30, 17 },
-  { 0, 22 }
+  { 50, 22 },
+  { 0, 24 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -2045,10 +2072,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  22,
+  24,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  5,  martlet__scheduler__machine_record__number_ranges,
+  6,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -65,7 +65,8 @@ package struct ComposeRunVerb: Verb {
         draft.buildOptions = .init(isForced: build, progress: self.project.progress)
         // The service's own plan is never stored. It finds what would keep the service from running.
         let preview = try draft.plan()
-        _ = try draft.unit(for: run, secrets: [:], view)
+        var unstored = OneOffRun.Secrets([], lease: 0)
+        _ = try draft.unit(for: run, secrets: &unstored, view)
         try draft.findImages(building: !noBuild, mayBeMissing: false)
         try client.changeImages { $0.writes(beforeRunning: draft.images ?? [:]) }
         try draft.pushFiles(isDryRun: false)

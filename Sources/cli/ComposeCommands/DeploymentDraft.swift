@@ -27,6 +27,7 @@ struct DeploymentDraft {
     private(set) var localVolumes: [ComposeConversion.LocalVolume] = []
     private let project: ComposeProject
     private let client: ProjectClient
+    private let readsSecrets: Bool
     /// The services to deploy.
     private var selected: Set<String>
     /// The services that run again if they have ended.
@@ -51,7 +52,7 @@ struct DeploymentDraft {
     )
         throws(CommandError)
     {
-        (self.project, self.client) = (project, client)
+        (self.project, self.client, self.readsSecrets) = (project, client, readsSecrets)
         selected = Set(services.isEmpty ? project.services : services)
         named = Set(services)
         for secret in project.secrets where readsSecrets {
@@ -121,7 +122,14 @@ struct DeploymentDraft {
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
         let conversion = try reporting(session, convert)
         show(conversion.warnings.map { "warning: \($0)" })
-        request.services = conversion.units.map(DeploymentRequest.Service.init)
+        show(project.exposedPasswords.map { "warning: \($0)" })
+        for unit in conversion.units {
+            var service = DeploymentRequest.Service(unit)
+            let names = secretVariables(of: unit, view)
+            try planned { () throws(PlanRefusal) in try request.secrets.conceal(names, in: &service)
+            }
+            request.services.append(service)
+        }
         request.unselected = Set(project.inactiveServices)
         (request.removesOrphans, request.origin) = (removesOrphans, origin)
         (request.named, request.edited) = (named, edited.union(recreated))
@@ -142,12 +150,26 @@ struct DeploymentDraft {
         return plan
     }
 
-    /// The unit of a run. `secrets` has the stored names of the project's.
-    mutating func unit(for run: ComposeRun, secrets: [String: String], _ view: ClusterView)
+    private mutating func secretVariables(of unit: ComposeConversion.Unit, _ view: ClusterView)
+        -> Set<String>
+    {
+        guard readsSecrets, !unit.secretVariables.isEmpty else { return [] }
+        guard let old = ProjectSecrets.obstacle(toVariablesOf: project.name, view) else {
+            return unit.secretVariables
+        }
+        show([
+            "warning: the values from '.env', 'env_file' and the shell are stored in plain text, "
+                + "because machine '\(old.printable)' runs an earlier release"
+        ])
+        return []
+    }
+
+    /// The unit of a run. Its secret variables are added to `secrets`.
+    mutating func unit(for run: ComposeRun, secrets: inout OneOffRun.Secrets, _ view: ClusterView)
         throws(CommandError) -> DeploymentRequest.Service
     {
         var inputs = self.inputs(ProjectSecrets(), view)
-        inputs.secrets = secrets
+        inputs.secrets = secrets.names
         let unit = try reporting(session) { [project, inputs] () throws(ComposeError) in
             try project.convert(run, inputs)
         }
@@ -156,7 +178,10 @@ struct DeploymentDraft {
                 "as in Docker, a run gets a new volume at '\(path.printable)', without the service's "
                     + "data; only a volume with a name is shared")
         }
-        return DeploymentRequest.Service(unit)
+        var service = DeploymentRequest.Service(unit)
+        let names = secretVariables(of: unit, view)
+        try planned { () throws(PlanRefusal) in try secrets.conceal(names, in: &service) }
+        return service
     }
 
     /// Each message is printed once.
@@ -167,7 +192,9 @@ struct DeploymentDraft {
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {
-        guard !project.secrets.isEmpty else { return ProjectSecrets() }
+        guard !project.secrets.isEmpty || readsSecrets && project.hasSecretVariables else {
+            return ProjectSecrets()
+        }
         let prefix = SystemKeys.secrets + Array("\(project.name):".utf8)
         var stored: [String: [UInt8]] = [:]
         try session.scan(prefix, "read the secrets of '\(project.name)'") {

@@ -29,8 +29,8 @@ struct OneOffSession {
     {
         let what = "run '\(request.service)'"
         try hold(what) { (lease, view) throws(CommandError) in
-            let secrets = OneOffRun.Secrets(draft.secrets, lease: lease)
-            let service = try draft.unit(for: request, secrets: secrets.names, view)
+            var secrets = OneOffRun.Secrets(draft.secrets, lease: lease)
+            let service = try draft.unit(for: request, secrets: &secrets, view)
             return try planned { () throws(PlanRefusal) in
                 try OneOffRun(service, of: client.name, secrets, view)
             }

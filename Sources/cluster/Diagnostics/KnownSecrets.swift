@@ -12,6 +12,16 @@ extension Redactor {
         learn(bytes)
         learn(value: text[...])
         if let json = try? JSON(parsing: bytes) { return learn(json) }
+        if case let secret = SecretValues(parsing: bytes),
+            secret.variables.contains(where: { $0.version > 0 })
+        {
+            for value in secret.values.values.map({ String(decoding: $0, as: UTF8.self) }).sorted()
+            {
+                learnParts(ofURL: value[...])
+                learn(value: value[...])
+            }
+            return
+        }
         for line in text.split(whereSeparator: \.isNewline) {
             learnParts(ofURL: line)
             guard let split = line.firstIndex(where: { $0 == "=" || $0 == ":" }) else { continue }
@@ -133,7 +143,7 @@ extension Redactor {
 }
 
 extension StringProtocol {
-    fileprivate var isSecretName: Bool { SecretPatterns.isSecret(name: self) }
+    fileprivate var isSecretName: Bool { SecretVariable.isSecret(name: self) }
 }
 
 extension Substring {

@@ -1,19 +1,10 @@
+internal import UnitFiles
+
 /// Finds what is secret by its form: all of a URL but its scheme and host, private keys, join tokens,
 /// and the value after a name such as `password=`.
 struct SecretPatterns {
     private let text: [UInt8]
     private(set) var ranges: [Range<Int>] = []
-
-    private static let secretNames = [
-        "password", "passwd", "passphrase", "secret", "token", "credential", "apikey", "api_key",
-        "api-key", "access_key", "access-key", "private_key", "private-key", "authorization",
-    ]
-
-    /// Whether the name of a setting or variable says that its value is secret.
-    static func isSecret(name: some StringProtocol) -> Bool {
-        let lower = name.lowercased()
-        return !lower.hasSuffix("file") && secretNames.contains { lower.contains($0) }
-    }
 
     init(_ text: [UInt8]) {
         self.text = text
@@ -63,7 +54,7 @@ struct SecretPatterns {
     private func value(from start: Int, named nameEnd: Int) -> Range<Int>? {
         let before = text[..<nameEnd].suffix(64).reversed().drop { $0 == 0x20 }
         let name = before.prefix { !$0.isBlank && !$0.isQuote }.reversed()
-        guard SecretPatterns.isSecret(name: String(decoding: name, as: UTF8.self)) else {
+        guard SecretVariable.isSecret(name: String(decoding: name, as: UTF8.self)) else {
             return nil
         }
         let first = end(from: start) { $0 != 0x20 }

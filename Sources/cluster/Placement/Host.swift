@@ -47,6 +47,7 @@ package struct Machine: Equatable, Sendable {
     package var cpu: Int
     package var memory: Int
     package var hasNetwork = false
+    package var takesSecretVariables = false
     /// It has no space for images or volumes.
     package var hasFullDisk = false
     package var isCordoned = false
@@ -70,7 +71,8 @@ package struct Machine: Equatable, Sendable {
     }
 
     func meets(_ requirement: Requirement) -> Bool {
-        requirement.isMet(by: values(of: requirement.label))
+        requirement == .secretVariables
+            ? takesSecretVariables : requirement.isMet(by: values(of: requirement.label))
     }
 
     /// What it answers to: its name, its id, and the first 8 letters of that.

@@ -33,7 +33,7 @@ struct Need: Hashable, Sendable {
     init(_ unitSpec: UnitSpec, marks: [Int32]) {
         machine = unitSpec.machine
         beside = unitSpec.machineOf
-        metadata = unitSpec.metadata
+        metadata = unitSpec.metadata + (unitSpec.environmentSecret == nil ? [] : [.secretVariables])
         conflicts = unitSpec.conflicts
         replaces = unitSpec.replaces
         isGlobal = unitSpec.isGlobal

@@ -205,7 +205,10 @@ extension Placement {
         if let word = kinds[kind].need.machine, !machines.called(word).contains(Int32(host)) {
             return .another
         }
-        guard machines.meets(kinds[kind].filter, host) else { return .label }
+        guard machines.meets(kinds[kind].filter, host) else {
+            let isOld = machines.hosts[host].machine?.takesSecretVariables == false
+            return isOld && kinds[kind].need.metadata.contains(.secretVariables) ? .release : .label
+        }
         guard let own = assignment?.kind else {
             return machines.capacities[host].shortage(for: kinds[kind].weight)
                 ?? others(job, kind, host, isThere: false)

@@ -49,7 +49,11 @@ struct Machines: Equatable, Sendable {
         changes += 1
         open.set(host, machine.map { $0.closed == nil } ?? false)
         if let machine { capacities[host].measure(machine) }
-        if machine?.labels != old?.labels { label(host) }
+        if machine?.labels != old?.labels
+            || machine?.takesSecretVariables != old?.takesSecretVariables
+        {
+            label(host)
+        }
         if machine?.calls != old?.calls {
             for word in old?.calls ?? [] { calls[word]?.removeAll { $0 == host } }
             for word in machine?.calls ?? [] { calls[word, default: []].append(Int32(host)) }

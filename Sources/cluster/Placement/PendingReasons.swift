@@ -7,6 +7,8 @@ enum Obstacle: Int, CaseIterable {
     /// Another machine is asked for by name.
     case another
     case label
+    /// Its release cannot run the unit.
+    case release
     case memory
     case cpu
     /// Those are not there that it must be beside.
@@ -32,6 +34,7 @@ enum Obstacle: Int, CaseIterable {
         case .pressed: "\(count) under memory pressure"
         case .another: "\(count) not matching MachineID="
         case .label: "\(count) not matching MachineMetadata="
+        case .release: "\(count) with an earlier release, which has no SecretEnvironment="
         case .memory: "\(count) insufficient memory"
         case .cpu: "\(count) insufficient CPU"
         case .alone: "\(count) missing a MachineOf= unit"

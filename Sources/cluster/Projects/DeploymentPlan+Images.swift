@@ -12,11 +12,12 @@ extension DeploymentPlan.Entry {
     /// The names of the variables that differ. Their values may be secret.
     private var changedVariables: [String] {
         let values = [stored, wanted].map { state in
-            Set(
-                UnitFile(state?.text ?? "").settings.filter {
-                    $0.section == "Container" && $0.key == "Environment"
-                }
-                .flatMap { UnitWords($0.value).all.compactMap(\.text) })
+            let file = UnitFile(state?.text ?? "")
+            let plain = file.settings.filter {
+                $0.section == "Container" && $0.key == "Environment"
+            }
+            .flatMap { UnitWords($0.value).all.compactMap(\.text) }
+            return Set(plain + file.secretVariables.map { "\($0.name)=\0\($0.version)" })
         }
         return Set(values[0].symmetricDifference(values[1]).map { String($0.prefix { $0 != "=" }) })
             .sorted()

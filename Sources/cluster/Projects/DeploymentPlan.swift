@@ -31,10 +31,16 @@ package struct DeploymentPlan {
         }
 
         private static func settings(_ text: String) -> [String: [String]] {
-            Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }) {
-                [RelativeMount.section: "Volume", ServiceImage.section: "Image"][$0.section]
-                    ?? ($0.section.hasPrefix("X-File") ? "File" : $0.key)
-            }.mapValues { $0.map { "\($0.section) \($0.value)" } }
+            Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }, by: title)
+                .mapValues { $0.map { "\($0.section) \($0.value)" } }
+        }
+
+        private static func title(of setting: UnitFile.Setting) -> String {
+            let hasValues =
+                setting.key == "Secret" && setting.value.hasSuffix(":" + SecretVariable.credential)
+            guard !setting.isSecretVariable, !hasValues else { return "Environment" }
+            return [RelativeMount.section: "Volume", ServiceImage.section: "Image"][setting.section]
+                ?? (setting.section.hasPrefix("X-File") ? "File" : setting.key)
         }
 
         /// Nil if the unit stays as it is.
@@ -85,7 +91,8 @@ package struct DeploymentPlan {
         restartDependents(request)
         restartEdited(request)
         let history = DeploymentHistory(of: request.project, view)
-        for index in entries.indices where request.origin.verb == .rollback {
+        for (index, service) in request.services.enumerated()
+        where request.origin.verb == .rollback || onlyConcealsEndedRun(service, request, judge) {
             entries[index].holdBackRun(history, at: now)
         }
         addOthers(request, judge)
@@ -254,6 +261,18 @@ package struct DeploymentPlan {
         return comparison.runsAlike
             && (mounts[0] == mounts[1] || hasRun)
             && (kept.lifecycle == spec.lifecycle || hasEnded)
+    }
+
+    /// A job or one-off that has succeeded does not run again only because its values become secret.
+    private func onlyConcealsEndedRun(
+        _ service: DeploymentRequest.Service, _ request: DeploymentRequest, _ judge: ServiceJudge
+    ) -> Bool {
+        guard let text = service.plainText,
+            view.jobState(of: service.unit.description) == .succeeded
+        else { return false }
+        var plain = service
+        plain.text = text
+        return entry(for: plain, isNamed: request.named.contains(service.name), judge).action == nil
     }
 
     private mutating func restartDependents(_ request: DeploymentRequest) {

@@ -6,7 +6,9 @@ package struct DeploymentRequest {
     package struct Service {
         package let name: String
         package let unit: UnitName
-        package let text: String
+        package internal(set) var text: String
+        /// The same with the values of its secret variables; nil if it has none. It is never stored.
+        var plainText: String?
         package let dependencies: [ServiceDependency]
         /// The volumes that it names, but that do not belong to the project.
         let externalVolumes: [String]

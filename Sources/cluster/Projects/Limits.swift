@@ -20,6 +20,8 @@ enum Limits {
     static let reportedDomains = 200
     /// Characters of a secret's name before its version.
     static let secretStem = 42
+    /// Bytes of the secret with one service's variables.
+    static let secret = 256 << 10
     /// The most instances without an assignment that one step of a deployment removes.
     static let strays = 16
     /// The runs of one service at a time.

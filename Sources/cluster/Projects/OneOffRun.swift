@@ -33,6 +33,20 @@ package struct OneOffRun {
                 (names[secret.name], values[stored]) = (stored, secret.value)
             }
         }
+
+        /// Moves the values of these variables from the run's unit into a secret.
+        package mutating func conceal(
+            _ names: Set<String>, in service: inout DeploymentRequest.Service
+        ) throws(PlanRefusal) {
+            let plain = PlainVariables(service.text)
+            let wanted = plain.values.filter { names.contains($0.key) }
+            guard !wanted.isEmpty else { return }
+            let secret = try SecretValues(wanted, of: service.name, version: 1)
+            let stored = "run-\(Hex.id(lease))-env"
+            (service.text, values[stored]) = (
+                plain.text(taking: secret, from: stored), secret.bytes
+            )
+        }
     }
 
     package let unit: UnitName

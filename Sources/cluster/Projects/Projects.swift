@@ -5,6 +5,7 @@
 /// - `ImageUpdates` follows the services' tags, and deploys new images for those that ask for it.
 /// - `Outage` is a service that a plan interrupts, and `LogExcerpt` what a failed one has logged.
 /// - `ProjectSecrets` gives each value of a secret a name of its own, so that it can be rolled back.
+///   It moves `PlainVariables` there too, and `HistoryConcealment` does that for earlier versions.
 /// - `ProjectController` runs in the leading scheduler. It writes the units in the order of their
 ///   dependencies, and restores all of them if one does not become healthy.
 /// - `ServiceJudge` says how far a service is, for the controller and for `DeploymentProgress`.

@@ -162,6 +162,7 @@ extension Machine {
             labels: record.labels(marked: mark).map { .init($0.name, $0.value) },
             cpu: Int(record.cpu), memory: Int(clamping: record.memory))
         hasNetwork = record.hasNetwork
+        takesSecretVariables = record.takesSecretVariables
         hasFullDisk = record.health?.disks.contains { $0.isFull && $0.holdsUnits } ?? false
         isCordoned = mark?.cordoned ?? false
         isDraining = mark?.draining ?? false

@@ -19,6 +19,7 @@ enum MartletContainer {
                                                             keep FILE while the container is healthy
                martlet-container drain CONTAINER PORT...    wait for the clients of these ports
                martlet-container unpack UNIT-FILE DIRECTORY write the files that a unit carries
+               martlet-container variables FILE NAME...     write podman's module for SecretEnvironment=
                martlet-container env FILE VARIABLE=SECRET/KEY...
                martlet-container files DIRECTORY SECRET [KEY=PATH...]
                martlet-container ports FILE HOST-PORT:PORT...
@@ -83,6 +84,7 @@ enum MartletContainer {
             (try? RunningContainer(words[0]))?.awaitClients(
                 of: words[1...].compactMap { UInt16($0) })
         case ("unpack", 2): try unpack(words[0], to: words[1])
+        case ("variables", 2...): try SecretFiles.writeModule(words[0], Array(words[1...]))
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
         case ("ports", 2...): try writePublications(Array(words[1...]), to: words[0])

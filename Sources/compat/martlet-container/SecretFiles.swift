@@ -1,15 +1,33 @@
 import Compat
 import Containers
 import Daemon
+import UnitFiles
 
 /// Turns the ConfigMaps and Secrets among a unit's credentials into variables and volumes.
 enum SecretFiles {
-    private static func secret(_ name: String) throws(Failure) -> KeyedSecret {
+    private static func credential(_ name: String) throws(Failure) -> [UInt8] {
         let path = "\(ThisProcess.variable("CREDENTIALS_DIRECTORY") ?? "")/\(name)"
-        return KeyedSecret(
-            parsing: try ThisProcess.files("read the secret '\(name)'") {
-                try SmallFile.read(path, limit: 1 << 20)
-            })
+        return try ThisProcess.files("read the secret '\(name)'") {
+            try SmallFile.read(path, limit: 1 << 20)
+        }
+    }
+
+    private static func secret(_ name: String) throws(Failure) -> KeyedSecret {
+        KeyedSecret(parsing: try credential(name))
+    }
+
+    /// Writes the values of `SecretEnvironment=` for podman.
+    static func writeModule(_ path: String, _ words: [String]) throws(Failure) {
+        let values = SecretValues(parsing: try credential(SecretVariable.credential))
+        let text: String
+        do throws(UnitFault) {
+            text = try values.module(for: words.compactMap(SecretVariable.init(word:)))
+        } catch {
+            throw Failure("cannot set the container's variables: \(error.message)")
+        }
+        try ThisProcess.files("write '\(path)'") {
+            try SmallFile.replace(path, Array(text.utf8), mode: 0o600)
+        }
     }
 
     private static func value(_ key: String, in secret: KeyedSecret, _ name: String) throws(Failure)

@@ -177,7 +177,9 @@ package struct Quadlet {
 
     private var fileFault: UnitFault? {
         do throws(UnitFault) {
-            let secrets = UnitSpec(file, of: name).secretMounts
+            let spec = UnitSpec(file, of: name)
+            if let fault = file.secretVariableFault(spec) { return fault }
+            let secrets = spec.secretMounts.filter { $0.target != SecretVariable.credential }
             let paths = secrets.map { ($0.hasPath ? "" : SecretMount.directory + "/") + $0.target }
             let taken = paths + (secrets.isEmpty ? [] : [SecretMount.directory])
             return try FileMount.all(in: file).first { taken.contains($0.target) }.map {
@@ -202,6 +204,7 @@ package struct Quadlet {
         var lines: [(section: String, line: String)] = FileImage.settings(of: file)
             .filter { $0.section != "Install" && !$0.isAttachment && !$0.isAttachmentMarker }
             .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
+            .filter { !$0.isSecretVariable }
             .compactMap(QuadletWords.protect)
             .map { ($0.section, "\($0.key)=\($0.value)") }
         func addDefault(_ section: String, _ key: String, _ value: String) {
@@ -279,6 +282,7 @@ package struct Quadlet {
         -> [(section: String, line: String)]
     {
         var additions = QuadletAdditions(container: container)
+        additions.add(file.secretVariables)
         additions.add(spec.secretMounts)
         additions.add(filesOf: file, sources: sources, scheduler: scheduler)
         // A oneshot service is active only after its container has ended.

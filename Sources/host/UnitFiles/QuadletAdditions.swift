@@ -21,12 +21,37 @@ struct QuadletAdditions {
         lines.append(("Container", "Volume=%t/\(folder)/\(copy):\(literal):\(options)"))
     }
 
+    /// The helper writes the values to a file that only podman reads; see `SecretValues`.
+    mutating func add(_ variables: [SecretVariable]) {
+        guard !variables.isEmpty else { return }
+        addFolder()
+        let (module, keys) = ("%t/\(folder)/environment.conf", variables.map(\.key))
+        let words = ([ContainerPaths.helper, "variables", module] + keys).joined(separator: " ")
+        lines += [
+            ("Service", "ExecStartPre=\(words)"), ("Container", "ContainersConfModule=\(module)"),
+        ]
+        lines += variables.indices.map {
+            ("Container", "PodmanArgs=\(SecretValues.arguments(at: $0))")
+        }
+        // podman would prefer the machine's own proxy.
+        lines += keys.filter { QuadletAdditions.proxies.contains($0.lowercased()) }.map {
+            ("Service", "UnsetEnvironment=\($0)")
+        }
+    }
+
+    private static let proxies = ["http_proxy", "https_proxy", "ftp_proxy", "no_proxy"]
+
     /// The container gets a copy that any of its users can read.
-    mutating func add(_ secrets: [SecretMount]) {
+    mutating func add(_ all: [SecretMount]) {
+        let secrets = all.filter { $0.target != SecretVariable.credential }
         guard !secrets.isEmpty else { return }
         addFolder()
         lines.append(
             ("Service", "ExecStartPre=/bin/cp -rT --no-preserve=mode %d %t/\(folder)/secrets"))
+        if secrets != all {
+            let copy = "%t/\(folder)/secrets/\(SecretVariable.credential)"
+            lines.append(("Service", "ExecStartPre=/bin/rm \(copy)"))
+        }
         addVolume("secrets", at: SecretMount.directory, "ro")
         lines.append(("Container", "Environment=CREDENTIALS_DIRECTORY=\(SecretMount.directory)"))
         for secret in secrets where secret.hasPath {

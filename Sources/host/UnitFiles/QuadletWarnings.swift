@@ -24,6 +24,7 @@ enum QuadletWarnings {
         case "Secret":
             return "Secret= in [Container] is a secret of podman on the machine; "
                 + "for one from 'martlet secret put', move it to [X-Martlet]"
+        case SecretVariable.setting: return nil
         case "PublishPort" where !isPortMapping(setting.value):
             return "'\(setting.value)' is not of the form [[ADDRESS:][HOST-PORT]:]PORT[/udp]"
         case let key where !keys.contains(key):

@@ -15,6 +15,11 @@ package struct Requirement: Hashable, Sendable, CustomStringConvertible {
     /// Any of them will do; of `!=`, none of them may be there.
     package var values: [String]
 
+    /// What a unit with `SecretEnvironment=` needs. No operator can give a machine this label.
+    package static let secretVariables = Requirement(has: "=secret-variables")
+
+    private init(has label: String) { (self.label, comparison, values) = (label, .equal, ["yes"]) }
+
     package init(_ text: String) throws(UnitFault) {
         let sign = text.firstIndex { "!=<>".contains($0) }
         let comparison = sign.flatMap { sign in

@@ -43,7 +43,7 @@ package struct ComposeRun: Equatable, Sendable {
         for (key, assignments) in [("environment", environment), ("labels", labels)] {
             var map = node[key] ?? node.child(key, .null)
             for parts in assignments.map({ $0.fields("=", maxSplits: 1) }) {
-                map.set(parts[0], map.child(parts[0], .text(parts.dropFirst().first ?? "")))
+                map.set(parts[0], map.variable(parts[0], parts.dropFirst().first ?? ""))
             }
             node.set(key, map)
         }

@@ -430,10 +430,18 @@ struct  Martlet__Scheduler__MachineRecord
    * It checks and confines the units whose assignments have a Confinement.
    */
   protobuf_c_boolean confines_units;
+  /*
+   * It gives containers the variables of SecretEnvironment=, and places such units when it leads.
+   */
+  protobuf_c_boolean takes_secret_variables;
+  /*
+   * It is a member, and takes the tickets for a project's commands (machine.proto).
+   */
+  protobuf_c_boolean takes_project_calls;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0 }
 
 
 /*

@@ -707,6 +707,11 @@ package struct MachineRecord: WireMessage {
     package var takesServiceCalls: Bool
     /// It checks and confines the units whose assignments have a Confinement.
     package var confinesUnits: Bool
+    /// It gives containers the variables of SecretEnvironment=, and places such units when it
+    /// leads.
+    package var takesSecretVariables: Bool
+    /// It is a member, and takes the tickets for a project's commands (machine.proto).
+    package var takesProjectCalls: Bool
 
     package init() { self.init(id: "") }
 
@@ -732,7 +737,9 @@ package struct MachineRecord: WireMessage {
         architecture: String = "",
         takesContainerCalls: Bool = false,
         takesServiceCalls: Bool = false,
-        confinesUnits: Bool = false
+        confinesUnits: Bool = false,
+        takesSecretVariables: Bool = false,
+        takesProjectCalls: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -756,6 +763,8 @@ package struct MachineRecord: WireMessage {
         self.takesContainerCalls = takesContainerCalls
         self.takesServiceCalls = takesServiceCalls
         self.confinesUnits = confinesUnits
+        self.takesSecretVariables = takesSecretVariables
+        self.takesProjectCalls = takesProjectCalls
     }
 }
 
@@ -799,6 +808,8 @@ extension MachineRecord: @unsafe Packed {
         takesContainerCalls = unsafe raw.takes_container_calls != 0
         takesServiceCalls = unsafe raw.takes_service_calls != 0
         confinesUnits = unsafe raw.confines_units != 0
+        takesSecretVariables = unsafe raw.takes_secret_variables != 0
+        takesProjectCalls = unsafe raw.takes_project_calls != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -825,6 +836,8 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.takes_container_calls = takesContainerCalls ? 1 : 0
         unsafe raw.takes_service_calls = takesServiceCalls ? 1 : 0
         unsafe raw.confines_units = confinesUnits ? 1 : 0
+        unsafe raw.takes_secret_variables = takesSecretVariables ? 1 : 0
+        unsafe raw.takes_project_calls = takesProjectCalls ? 1 : 0
     }
 }
 

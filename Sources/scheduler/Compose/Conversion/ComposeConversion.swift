@@ -60,6 +60,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var unnamedVolumes: [String]
         /// It has `auto_update`.
         package var isAutoUpdated: Bool
+        /// The variables whose values a deployment moves from `text` into a secret.
+        package var secretVariables: Set<String>
 
         /// Such as "web@.container".
         package var fileName: String {

@@ -50,7 +50,8 @@ final class ServiceConverter {
             service: service.name, name: name, text: try validated(as: name),
             dependencies: service.dependencies, externalVolumes: externalVolumes,
             localImages: localImages, peers: peers, remedy: remedy, unnamedVolumes: unnamedVolumes,
-            isAutoUpdated: service.options.autoUpdate != nil)
+            isAutoUpdated: service.options.autoUpdate != nil,
+            secretVariables: service.secretVariables)
     }
 
     /// They come last, and so override what the other keys have set. `Update=` is merged instead.

@@ -88,7 +88,13 @@ final class Loader {
         switch yaml.content {
         case .scalar(let written, let isPlain):
             guard let text = isPlain ? Scalars.text(ofPlain: written) : written else { break }
-            node.content = .text(try interpolation.expand(text, at: place) { scope.variables[$0] })
+            let expanded = try interpolation.expand(text, at: place) { name in
+                if let value = scope.variables[name], name != "COMPOSE_PROJECT_NAME" {
+                    node.variables.append((name, value))
+                }
+                return scope.variables[name]
+            }
+            node.content = .text(expanded)
             if text != written, Double(text) != nil { node.spelling = written }
         case .list(let items):
             node.content = .list(

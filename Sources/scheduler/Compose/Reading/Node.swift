@@ -43,12 +43,14 @@ struct Node: Sendable {
     var pathOrigin: PathOrigin?
     /// How the file has a number that reads as another text, such as `022` for 18.
     var spelling: String?
+    /// The variables of `.env`, `env_file` or the shell that the text was made from.
+    var variables: [(name: String, value: String)] = []
 
     // MARK: Building
 
     /// Another value in the same place.
     func with(_ content: Content) -> Node {
-        Node(content: content, place: place, key: key, tag: tag)
+        Node(content: content, place: place, key: key, tag: tag, variables: variables)
     }
     func with(text: String) -> Node { with(.text(text)) }
     func with(entries: [(key: String, value: Node)]) -> Node { with(.map(Mapping(entries))) }
@@ -56,6 +58,11 @@ struct Node: Sendable {
     /// A value within this one.
     func child(_ key: String, _ content: Content) -> Node {
         Node(content: content, place: place, key: key)
+    }
+
+    /// A value within this one that comes from outside the Compose files.
+    func variable(_ name: String, _ value: String) -> Node {
+        Node(content: .text(value), place: place, key: name, variables: [(name, value)])
     }
 
     /// A map of those fields that have a value.

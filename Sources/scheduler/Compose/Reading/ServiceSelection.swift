@@ -85,7 +85,7 @@ struct ServiceSelection {
             var values = try read(node.items(files), variables, loader)
             for (name, value) in try node.entries(key) {
                 let inherited = value.isNull && key == "environment" ? variables[name] : nil
-                values.set(name, inherited.map { value.with(text: $0) } ?? value)
+                values.set(name, inherited.map { value.variable(name, $0) } ?? value)
             }
             guard !values.entries.isEmpty else { continue }
             result.set(key, (node[key] ?? node).child(key, .map(values)))
@@ -120,7 +120,7 @@ struct ServiceSelection {
             let found = try loader.assignments(in: path, at: file.place, isRaw: isRaw) {
                 values[$0]?.scalar ?? variables[$0]
             }
-            for (name, value) in found { values.set(name, file.child(name, .text(value))) }
+            for (name, value) in found { values.set(name, file.variable(name, value)) }
         }
         return values
     }

@@ -13,6 +13,8 @@ struct ProjectAdapter: LeaderController {
     private var rollbacks: [ProjectController.Step] = []
     /// When each deployment began, by its ID. The time in its record is from the client's clock.
     private var starts: [UInt64: UInt64] = [:]
+    /// By project, the deployment since which its history is known to need no `HistoryConcealment`.
+    private var concealed: [String: UInt64] = [:]
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         key.starts(with: SystemKeys.projects) || key.starts(with: SystemKeys.history)
@@ -34,8 +36,32 @@ struct ProjectAdapter: LeaderController {
         }
         rollbacks = held + new.filter(\.needsLog)
         // A deployment has many passes a second, so these searches wait for its end.
-        let strays = isBusy ? [] : view.removalsOfStrayRuns + DeploymentHistory.upkeep(view)
+        var strays = isBusy ? [] : view.removalsOfStrayRuns + DeploymentHistory.upkeep(view)
+        if !isBusy, strays.isEmpty, let rewrite = concealment(&pass) { strays.append(rewrite) }
         return (held + new).compactMap { write($0, &pass) } + strays.map { Write(transaction: $0) }
+    }
+
+    /// One project's history is read at a time.
+    private mutating func concealment(_ pass: inout Pass) -> TxnRequest? {
+        concealed = concealed.filter { pass.view.projects[$0]?.id == $1 }
+        for (name, record) in pass.view.projects.sorted(by: { $0.key < $1.key })
+        where concealed[name] == nil {
+            if let history = HistoryConcealment(of: name, pass.view) {
+                guard let answers = pass.queries.take(history.prefixes.map { .scan(prefix: $0) })
+                else { return nil }
+                var pairs: [KeyValue] = []
+                for answer in answers {
+                    guard case .store(.pairs(let more)) = answer else {
+                        pass.review = Limits.callTimeout
+                        return nil
+                    }
+                    pairs += more
+                }
+                if let rewrite = history.next(pairs) { return rewrite }
+            }
+            concealed[name] = record.id
+        }
+        return nil
     }
 
     /// Nil while the step waits for its log.

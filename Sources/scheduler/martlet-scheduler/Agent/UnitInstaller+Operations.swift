@@ -39,7 +39,8 @@ extension UnitInstaller {
         case .markStarted(let name): try markStarted(name)
         case .findHostUnit(let name): return hostUnit(of: name).map { [$0] } ?? []
         case .writeSecret(let secret, let unit, let value): try writeSecret(secret, of: unit, value)
-        case .findSecret(let secret, let unit): return hasSecret(secret, of: unit) ? [secret] : []
+        case .findSecret(let secret, let unit):
+            return try findSecret(secret, of: unit) ? [secret] : []
         case .findImage(let unit, let version):
             return containers.image(of: unit, version: version).map { [$0] } ?? []
         case .saveImage(let image, let unit, let version):

@@ -18,6 +18,7 @@ struct UnitInstaller {
     private let isUser: Bool
     let containers: ContainerFiles
     let ledger: LedgerFiles
+    private let environments: KeptEnvironments
 
     static let maximumFileSize = 2 * UnitFiles.Limits.file
 
@@ -39,6 +40,7 @@ struct UnitInstaller {
             try SmallFile.makeFolder(folder)
         }
         try SmallFile.makeFolder("\(runtimeDirectory)/secrets", mode: 0o700)
+        environments = try KeptEnvironments(options)
     }
 
     // MARK: Saved assignments
@@ -110,7 +112,9 @@ struct UnitInstaller {
             if shadows { refused.append(link.path) }
             if !shadows, try !link.create(in: units) { refused.append(link.path) }
         }
-        try writeCredentials(of: name, UnitSpec(text, of: UnitName(name)).secretMounts)
+        let spec = UnitSpec(text, of: try UnitName(name))
+        try writeCredentials(of: name, spec.secretMounts)
+        try forgetSecrets(of: name, except: spec)
         if !isUser { try CensusUnit(for: name, in: units).install(text) }
         try ledger.require(terms.volumes, for: name)
         if hasTransientFile(name) {
@@ -153,6 +157,7 @@ struct UnitInstaller {
         for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {
             try SmallFile.remove(path)
         }
+        try environments.remove(for: name)
         let secrets = "\(runtimeDirectory)/secrets/\(name)"
         if FileStamp(of: secrets) != nil { try SmallFile.removeFolder(secrets) }
     }
@@ -191,12 +196,32 @@ struct UnitInstaller {
         "\(runtimeDirectory)/secrets/\(unit)/\(secret)" + (secret.hasSuffix(".new") ? "+" : "")
     }
 
-    func hasSecret(_ secret: String, of unit: String) -> Bool {
-        FileStamp(of: path(of: secret, for: unit)) != nil
+    /// Whether the copy from the last start is there, or could be brought back from before a reboot.
+    func findSecret(_ secret: String, of unit: String) throws(SmallFile.Fault) -> Bool {
+        guard FileStamp(of: path(of: secret, for: unit)) == nil else { return true }
+        guard let value = environments.value(of: secret, for: unit) else { return false }
+        try writeSecret(secret, of: unit, value)
+        return true
+    }
+
+    /// Deletes the values that only an earlier file of the unit has needed.
+    private func forgetSecrets(of unit: String, except spec: UnitSpec) throws(SmallFile.Fault) {
+        try environments.remove(for: unit, except: spec.environmentSecret)
+        let (folder, used) = (
+            "\(runtimeDirectory)/secrets/\(unit)", spec.secrets.map { path(of: $0, for: unit) }
+        )
+        for name in (try? SmallFile.names(in: folder)) ?? []
+        where !used.contains("\(folder)/\(name)") {
+            try SmallFile.remove("\(folder)/\(name)")
+        }
     }
 
     func writeSecret(_ secret: String, of unit: String, _ value: [UInt8]) throws(SmallFile.Fault) {
         try SmallFile.makeFolder("\(runtimeDirectory)/secrets/\(unit)", mode: 0o700)
         try SmallFile.replace(path(of: secret, for: unit), value, mode: 0o600)
+        guard let text = containers.source(of: unit), let name = try? UnitName(unit),
+            UnitSpec(text, of: name).environmentSecret == secret
+        else { return }
+        try environments.keep(value, of: secret, for: unit)
     }
 }
