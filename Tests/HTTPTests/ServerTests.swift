@@ -414,6 +414,20 @@ private final class Caller {
         #expect(second.bytes.isEmpty && !first.hasEnded)
     }
 
+    @Test(arguments: ["", "GET / HT"]) func theOldestSilentConnectionMakesWay(text: String) throws {
+        let house = try TestServer(connections: 3, Self.echo)
+        let request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
+        var callers = [try house.call(request)]
+        house.turn { !callers[0].bytes.isEmpty }
+        for count in 2...3 {
+            callers.append(try house.call(text))
+            house.turn { house.server?.connectionCount == count }
+        }
+        let last = try house.call(request)
+        house.turn { last.text.contains("200 OK") && callers[1].hasEnded }
+        #expect(callers.map(\.hasEnded) == [false, true, false])
+    }
+
     @Test func twoLengthsAreNeverTwoRequests() throws {
         var targets: [String] = []
         let house = try TestServer { exchange in

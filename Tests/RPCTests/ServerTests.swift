@@ -143,7 +143,7 @@ struct ServerTests {
             let echo = try Echo(on: loop, Settings { $0.connections = 2 })
             let taken = (0..<2).map { _ in Raw(on: loop, to: echo.address) }
             for raw in taken { raw.hello() }
-            loop.turn { echo.server.count == 2 }
+            loop.turn { echo.server.count == 2 && taken.allSatisfy { !$0.frames.isEmpty } }
             let third = Raw(on: loop, to: echo.address)
             third.hello()
             loop.turn { third.isEnded }
@@ -153,6 +153,21 @@ struct ServerTests {
             let fourth = Raw(on: loop, to: echo.address)
             loop.turn { echo.server.count == 2 }
             #expect(!fourth.isEnded && !taken[1].isEnded)
+        }
+    }
+
+    @Test func theOldestSilentConnectionMakesWay() throws {
+        try withLoop { loop in
+            let echo = try Echo(on: loop, Settings { $0.connections = 2 })
+            let silent = (1...2).map { count in
+                let raw = Raw(on: loop, to: echo.address)
+                loop.turn { echo.server.count == count }
+                return raw
+            }
+            let third = Raw(on: loop, to: echo.address)
+            third.hello()
+            loop.turn { silent[0].isEnded && !third.frames.isEmpty }
+            #expect(!silent[1].isEnded && third.goodbye == nil && echo.closed == [.noHello])
         }
     }
 

@@ -20,6 +20,8 @@ final class HTTPConnection {
     }
 
     let listenerNumber: Int
+    /// When it was accepted; nil once a whole request has come.
+    private(set) var silentSince: Instant?
     private let server: Server
     private let stream: EventLoop.Stream
     private let parser: RequestParser
@@ -42,6 +44,7 @@ final class HTTPConnection {
         self.listenerNumber = door
         parser = RequestParser(server.limits)
         since = stream.loop.now
+        silentSince = Loop.clock
         stream.onRead = { [unowned self] in self.read($0) }
         stream.onEnd = { [unowned self] in self.ended($0) }
         stream.resumeReading()
@@ -117,7 +120,7 @@ final class HTTPConnection {
     private func dispatch() {
         let exchange = Exchange(self, parser.method, parser.head.target, parser.takeBody())
         self.exchange = exchange
-        phase = .handling
+        (phase, silentSince) = (.handling, nil)
         guard parser.excess == 0 else {
             return exchange.answer(413, [], Array("\(parser.tooLong)\n".utf8))
         }

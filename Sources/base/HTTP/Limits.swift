@@ -2,7 +2,7 @@ package import Base
 
 /// The limits of this target.
 package enum Limits {
-    /// Open connections. Further ones are closed.
+    /// Open connections. A further one replaces one that has sent no request, or is closed.
     package static let connections = 10_000
     /// Bytes of a request's head; a longer one is answered with 431 or 414.
     package static let head = 32 << 10

@@ -62,7 +62,7 @@ package final class Server {
 
     /// Listens on a socket that is already bound.
     /// - Parameter limit: the maximum of open connections on all listeners with this number.
-    ///   Further ones are closed.
+    ///   A further one replaces one that has sent no request, or is closed.
     @discardableResult
     package func adopt(
         descriptor: Int32, number: Int = 0, limit: Int? = nil
@@ -83,7 +83,7 @@ package final class Server {
     }
 
     private func enter(_ socket: Int32, _ kind: EventLoop.Stream.Kind, _ number: Int) {
-        guard !isClosed, openConnections.count < connections, remainingCapacity[number] != 0,
+        guard !isClosed, makeRoom(on: number),
             let stream = try? EventLoop.Stream(adopting: socket, kind, on: loop, peer: "a client")
         else {
             _ = Glibc.close(socket)
@@ -96,8 +96,19 @@ package final class Server {
     package func accept(_ stream: EventLoop.Stream) { accept(stream, number: 0) }
 
     package func accept(_ stream: EventLoop.Stream, number: Int) {
-        guard !isClosed, openConnections.count < connections else { return stream.close() }
+        guard !isClosed, makeRoom(on: number) else { return stream.close() }
         add(stream, number)
+    }
+
+    /// At a limit, closes the oldest connection that has sent no whole request. False if none has.
+    private func makeRoom(on number: Int) -> Bool {
+        let isListenerFull = remainingCapacity[number] == 0
+        guard isListenerFull || openConnections.count >= connections else { return true }
+        let oldest = openConnections.values.lazy
+            .filter { $0.silentSince != nil && (!isListenerFull || $0.listenerNumber == number) }
+            .min { $0.silentSince! < $1.silentSince! }
+        oldest?.close()
+        return oldest != nil
     }
 
     private func add(_ stream: EventLoop.Stream, _ number: Int) {

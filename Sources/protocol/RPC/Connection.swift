@@ -55,6 +55,8 @@ package final class Connection {
     var onSecure: ((Connection) -> Void)?
     /// Where its server keeps it.
     var slot = 0
+    /// When it was made; nil once the peer has said HELLO.
+    private(set) var silentSince: Instant? = Loop.clock
     /// Who is there, as far as that is proven; known when `onReady` is called.
     package private(set) var peer = Peer.unknown
     /// What they have shown.
@@ -230,7 +232,9 @@ package final class Connection {
     private func takeRare(_ verdict: ProtocolState.Action, _ header: FrameHeader, _ body: Bytes) {
         switch verdict {
         case .request, .answer, .part, .ignored: break
-        case .ready: onReady?(self, session.peer)
+        case .ready:
+            silentSince = nil
+            onReady?(self, session.peer)
         case .refused(let code): refuse(header, code)
         case .cancelled: onCancel?(self, header.stream)
         case .credit: onCredit?(self, header.stream, session.given)

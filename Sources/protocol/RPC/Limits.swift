@@ -25,7 +25,8 @@ package enum Limits {
     package static let resumeOutput = 256 * 1024
     /// Unsent bytes at which we part: the open calls' answers came to this, and nobody reads.
     package static let maximumOutput = 32 * 1024 * 1024
-    /// Connections of one server. A further one is told OVERLOADED and closed.
+    /// Connections of one server. A further one replaces one that has not said HELLO, or is told
+    /// OVERLOADED and closed.
     package static let connections = 16_384
     /// Calls that wait for one channel to be connected. A further one fails.
     package static let queuedCalls = 16_384

@@ -67,6 +67,7 @@ package final class Server {
         let connection = Connection(
             stream, .callee, settings, stream.kind == .tcp ? security : nil,
             handshakeLimiter: handshakeLimiter)
+        if connections.count >= settings.connections { dropOldestSilent() }
         guard connections.count < settings.connections else {
             return connection.drain(
                 .overloaded, "too many connections; the limit is \(settings.connections)")
@@ -77,6 +78,13 @@ package final class Server {
         onConnection?(connection)
         connection.onClose = { self.drop($0, $1) }
         if connection.isSecuring { admit(connection) }
+    }
+
+    /// `admit` limits only the connections that are in a TLS handshake. Others may just never say HELLO.
+    private func dropOldestSilent() {
+        let oldest = connections.lazy.filter { $0.silentSince != nil }
+            .min { $0.silentSince! < $1.silentSince! }
+        if let oldest { oldest.close(oldest.handshakeTimeout) }
     }
 
     private func admit(_ connection: Connection) {

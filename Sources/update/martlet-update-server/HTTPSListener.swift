@@ -14,7 +14,8 @@ import EventLoop
     private let files: Files
     private var listener: Listener?
     private var renewal: Timer?
-    private var open = 0
+    /// The oldest comes first.
+    private var open: [TLSTerminator] = []
 
     var address: Address? { listener?.address }
 
@@ -38,13 +39,16 @@ import EventLoop
                 "cannot use the certificate '\(files.certificate)' with the key '\(files.key)'")
         }
         listener = try Listener.open(on: loop, address) { [unowned self] stream in
-            guard open < connections, let (near, far) = try? Stream.pair(on: loop)
+            if open.count >= connections { open.first(where: \.isSilent)?.close() }
+            guard open.count < connections, let (near, far) = try? Stream.pair(on: loop)
             else {
                 return stream.close()
             }
-            open += 1
-            unsafe TLSTerminator(SSL_new(context), outer: stream, inner: near) { self.open -= 1 }
-                .start()
+            let terminator = unsafe TLSTerminator(SSL_new(context), outer: stream, inner: near) {
+                closed in self.open.removeAll { $0 === closed }
+            }
+            open.append(terminator)
+            terminator.start()
             guard case .host(let host, _)? = stream.remoteAddress else { return accept(far, "") }
             accept(far, host)
         }
@@ -69,12 +73,17 @@ import EventLoop
     private let session: OpaquePointer
     private let outer: Stream
     private let inner: Stream
-    private var onClose: (() -> Void)?
+    private var onClose: ((TLSTerminator) -> Void)?
+    /// The HTTP server has not answered on it yet.
+    private(set) var isSilent = true
     /// While `inner` is paused, the relay would not notice that the HTTP server has closed it.
     private var stall: Timer?
     private var buffer = [UInt8](repeating: 0, count: 16_384)
 
-    init(_ session: OpaquePointer, outer: Stream, inner: Stream, onClose: @escaping () -> Void) {
+    init(
+        _ session: OpaquePointer, outer: Stream, inner: Stream,
+        onClose: @escaping (TLSTerminator) -> Void
+    ) {
         unsafe self.session = session
         (self.outer, self.inner, self.onClose) = (outer, inner, onClose)
         unsafe SSL_set_bio(session, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()))
@@ -111,6 +120,7 @@ import EventLoop
     }
 
     private func encrypt(_ bytes: [UInt8]) -> Int {
+        isSilent = false
         unsafe SSL_write(session, bytes, Int32(bytes.count))
         flush()
         throttle(inner, for: outer)
@@ -135,7 +145,7 @@ import EventLoop
         }
     }
 
-    private func close() {
+    func close() {
         guard let onClose = onClose.take() else { return }
         unsafe SSL_shutdown(session)
         ERR_clear_error()
@@ -144,6 +154,6 @@ import EventLoop
         // A slow client needs time for the end of a package.
         outer.buffered > buffer.count ? outer.finish(within: Limits.stall) : outer.finish()
         inner.close()
-        onClose()
+        onClose(self)
     }
 }

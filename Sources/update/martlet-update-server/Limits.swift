@@ -3,7 +3,7 @@ import Base
 enum Limits {
     static let port: UInt16 = 2388
     static let httpsPort: UInt16 = 2443
-    /// Omaha clients that are connected by TLS. Further connections are closed.
+    /// Omaha clients that are connected by TLS. A further one replaces a silent one, or is closed.
     static let httpsConnections = 1_000
     /// A TLS connection is closed when its client has not read for this long.
     static let stall = Instant.Span.seconds(120)

@@ -4,7 +4,7 @@ import EventLoop
 
 /// One DNS client connection over TCP (RFC 7766).
 final class DNSConnection {
-    /// The maximum number of concurrent connections; further ones are closed.
+    /// The maximum number of concurrent connections; a further one replaces an idle one, or is closed.
     static let maxConnections = 1_000
     /// A connection without a query for this long is closed.
     private static let idleTimeout = Instant.Span.seconds(30)
@@ -17,6 +17,10 @@ final class DNSConnection {
     /// The client has closed its side, but still gets the answers that it waits for.
     private var isHalfClosed = false
     var onEnd: (() -> Void)?
+    private var lastQuery = Loop.clock
+
+    /// Nil while a query waits for its answer.
+    var idleSince: Instant? { unanswered == 0 ? lastQuery : nil }
 
     init(_ stream: Stream, _ take: @escaping (Bytes, @escaping ([UInt8]) -> Void) -> Void) {
         self.stream = stream
@@ -36,7 +40,7 @@ final class DNSConnection {
         while bytes.count - used >= 2, stream.buffered < DNSConnection.maxUnsentBytes {
             let size = Int(bytes[used]) << 8 | Int(bytes[used + 1])
             guard bytes.count - used >= 2 + size else { break }
-            unanswered += 1
+            (unanswered, lastQuery) = (unanswered + 1, Loop.clock)
             take(bytes.extracting(used + 2..<used + 2 + size)) { [weak self] in self?.send($0) }
             used += 2 + size
         }

@@ -39,6 +39,10 @@ final class DNSView {
         _ stream: Stream, _ take: @escaping (Bytes, @escaping ([UInt8]) -> Void) -> Void
     ) {
         let most = tenant == nil ? DNSConnection.maxConnections : DNSView.tenantLimit
+        if connections.count >= most {
+            connections.values.filter { $0.idleSince != nil }.min { $0.idleSince! < $1.idleSince! }?
+                .close()
+        }
         guard connections.count < most else { return stream.close() }
         let caller = DNSConnection(stream, take)
         let id = ObjectIdentifier(caller)
