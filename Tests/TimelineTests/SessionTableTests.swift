@@ -15,6 +15,13 @@ import Testing
         #expect(answers == [false, true, false, true, nil])
     }
 
+    @Test mutating func aSessionIsOverdueAMinuteAfterItsLastSuccessfulCheck() {
+        table.add(1, as: "a", at: .zero)
+        table.confirm("a", at: .zero + .seconds(10))
+        #expect(needsCheck("a", second: 60) == true)
+        #expect([69, 70].map { table.isOverdue("a", at: .zero + .seconds($0)) } == [false, true])
+    }
+
     @Test mutating func aFullTableDropsTheIdleSession() {
         for number in 0..<1_000 {
             table.add(number, as: "\(number)", at: .zero + .milliseconds(UInt64(number)))

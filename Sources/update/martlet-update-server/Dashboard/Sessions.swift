@@ -18,6 +18,10 @@ final class Sessions {
         fileprivate(set) var projects: Set<String>?
         /// The revision at which its ticket was written.
         fileprivate var ticketRevision: Int64 = 0
+        /// Stays signed in, so that the store need not hash the password for each check.
+        fileprivate var connection: Client?
+
+        deinit { if let connection { connection.loop.nextTurn { connection.close() } } }
 
         fileprivate init(user: String, password: String?, mayWrite: Bool) {
             (self.user, self.password, self.mayWrite) = (user, password, mayWrite)
@@ -106,13 +110,25 @@ final class Sessions {
             return then(.failure(Sessions.unknown))
         }
         guard needsCheck else { return then(.success(session)) }
+        let end = { [self] (reason: String) in
+            signOut(token)
+            then(.failure(Refusal(401, reason)))
+        }
         check(session, timeout: Limits.permissionTimeout) { [self] result in
-            // While the store is unreachable, the last answer holds, so that the outage can be seen.
-            guard case .failure(let refusal) = result, refusal.status != 503 else {
+            guard case .failure(let refusal) = result else {
+                sessions.confirm(Sessions.hash(token), at: Loop.clock)
                 return then(.success(session))
             }
-            signOut(token)
-            then(.failure(Refusal(401, refusal.message)))
+            guard refusal.status == 503 else { return end(refusal.message) }
+            guard sessions.isOverdue(Sessions.hash(token), at: Loop.clock) else {
+                return then(.success(session))
+            }
+            // While the store is unreachable, the last answer holds, so that the outage can be seen.
+            let probe = RangeRequest(key: SystemKeys.releaseRollout, countOnly: true)
+            client.range(probe, CallPolicy(timeout: Limits.permissionTimeout)) { result in
+                guard case .success = result else { return then(.success(session)) }
+                end("the session could not be checked for a minute; sign in again")
+            }
         }
     }
 
@@ -145,7 +161,10 @@ final class Sessions {
                 result: .less, target: .mod, key: $0, rangeEnd: $1, number: session.ticketRevision)
         }
         client.transact(TxnRequest(compare: unchanged), CallPolicy(timeout: timeout)) { result in
-            guard (try? result.get().succeeded) == false else { return then(.success(session)) }
+            guard let isUnchanged = try? result.get().succeeded else {
+                return then(.failure(Refusal(503, "cannot ask the store")))
+            }
+            guard !isUnchanged else { return then(.success(session)) }
             then(.failure(Refusal(401, "a certificate was revoked; run 'martlet dashboard' again")))
         }
     }
@@ -162,12 +181,11 @@ final class Sessions {
             }
             return
         }
-        let own = connect(Client::Credentials(user: session.user, password: password))
+        let own =
+            session.connection
+            ?? connect(Client::Credentials(user: session.user, password: password))
+        session.connection = own
         let policy = CallPolicy(timeout: timeout)
-        let finish: Then = { result in
-            own.loop.nextTurn { own.close() }
-            then(result)
-        }
         // The store checks the permissions for both branches, though this comparison never holds.
         let never = [Compare(target: .mod, key: SystemKeys.releaseRollout, number: -1)]
         let reads = Timeline.clusterState.map {
@@ -178,18 +196,18 @@ final class Sessions {
         own.transact(TxnRequest(compare: never, success: reads), policy) { result in
             if case .failure(let failure) = result {
                 guard failure.code == .notPermitted else {
-                    return finish(.failure(Sessions.refusal(failure)))
+                    return then(.failure(Sessions.refusal(failure)))
                 }
-                return self.findProjects(of: session, own, policy, else: failure, then: finish)
+                return self.findProjects(of: session, own, policy, else: failure, then: then)
             }
             session.projects = nil
             own.transact(TxnRequest(compare: never, success: [write]), policy) { result in
                 // No answer says nothing about the user's permissions.
                 if case .failure(let failure) = result, Sessions.refusal(failure).status == 503 {
-                    return finish(.failure(Sessions.refusal(failure)))
+                    return then(.failure(Sessions.refusal(failure)))
                 }
                 session.mayWrite = (try? result.get()) != nil
-                finish(.success(session))
+                then(.success(session))
             }
         }
     }
