@@ -398,7 +398,7 @@ let package = Package(
             "scheduler/VolumeFiles",
             [
                 "Volumes", "ReleaseBundle", "Containers", "UnitFiles", "Daemon", "Client", "TLS",
-                "ImageFormat", "EventLoop", "CLinux", "Wire", "Base",
+                "Usage", "ImageFormat", "EventLoop", "CLinux", "Wire", "Base",
             ]),
         library("scheduler/Kubernetes", ["Containers", "YAML", "UnitFiles", "Base"]),
         library(

@@ -12,6 +12,7 @@ import Testing
             "Sysctl=net.ipv4.ip_unprivileged_port_start=80 | !Sysctl=net.ipv4.ip_unprivileged_port_start=0"
         ),
         (#"environment: {A: "$$B%\r\n"}"#, #"Environment="A=$B%%\x0d\x0a" | PodmanArgs=--env=A"#),
+        ("logging: {options: {max-size: 1m, max-file: '2'}}", "MaxSize=1048576 | MaxFiles=2"),
         ("tmpfs: /a", "Tmpfs=/a:noexec,notmpcopyup"),
         ("tmpfs: '/a:exec,size=1m'", "Tmpfs=/a:exec,size=1m,notmpcopyup"),
         (

@@ -98,6 +98,15 @@ import Wire
         #expect(writes == 2 && health.disks.map(\.usedPercent) == [90])
     }
 
+    @Test mutating func aFillingDiskNamesItsLargestUnit() {
+        let disks = ["/var", "/home"].map { DiskUsage(path: $0, usedPercent: 99) }
+        for (unit, mebibytes) in [("a", 100), ("a", 105), ("b", 105)] as [(String, UInt64)] {
+            monitor.observe(disks: disks, largestUnit: (unit, mebibytes << 20))
+            pass(2)
+        }
+        #expect(writes == 2 && health.disks.map(\.largestUnit) == ["b", ""])
+    }
+
     @Test func aDiskWithoutInodesIsFull() {
         let disk = DiskUsage(path: "/", blockSize: 4_096, blocks: (1, 1 << 30), inodes: (100, 0))
         #expect(disk?.usedPercent == 100 && disk?.freeBytes == 0)

@@ -150,6 +150,15 @@ private let machineCases = [
             DiskUsage(path: "/srv", usedPercent: 95, freeBytes: 1 << 40),
         ])
     },
+    Case(
+        "limits", "warning limit-reached limit/blog:/m1/memory",
+        "warning limit-not-enforced limit/blog:/m1/disk"
+    ) {
+        $0.view.machines["m1"]?.health = MachineHealth(limits: [
+            ReachedLimit(namespace: "blog", resource: "memory", limit: 1 << 30),
+            ReachedLimit(namespace: "blog", resource: "disk", limit: 1 << 30, unenforced: true),
+        ])
+    },
     Case("clocks", "error clock-wrong clock/m1", "warning clock-wrong clock/m2") {
         $0.view.machines["m1"]?.health = MachineHealth(clockOffset: .min)
         $0.view.machines["m2"]?.health = MachineHealth(clockOffset: 6)

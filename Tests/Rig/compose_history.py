@@ -49,6 +49,7 @@ def variables(done):
 def setup():
     web = {"command": ["sh", "-c", SCRIPT], "env_file": ["release", "values"], "secrets": ["key"], "mem_limit": "64m"}
     web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}, "update_config": {"monitor": "1s"}}
+    web["logging"] = {"options": {"max-size": "512k", "max-file": "2"}}
     create("diary", {"web": web}, {"values": env_file(VALUES)}, secrets={"key": {"file": "key"}})
 
 
@@ -146,6 +147,29 @@ def test_a_rollback_needs_no_source():
     assert messages("--grep", "starts")[-1] == "release 2 starts with key 2"
     assert history()[0]["user"] == "root (dashboard)"
     assert page.errors() == [] and page.run("return document.querySelectorAll('main img').length") == 0
+
+
+@needs(test_logs_outlive_containers)
+def test_output_pushes_out_only_its_own():
+    def kept():
+        audit = sh("n1", "journalctl -qu 'martlet-store@*' --grep ^audit: --output=cat | head -n 3")
+        return audit, sh("n2", "journalctl -qu martlet-scheduler --output=cat | head -n 3")
+
+    before = kept()
+    with running("logs", "-f", "-n", "0", "--grep", "^(300|last)", "diary:web") as printed:
+        flood = "printf '%s %07000d\\n' $(seq 300 | sed 's/$/ 0/') >/proc/1/fd/1"
+        compose(PROJECT, "exec", "web", "sh", "-c", flood)
+        until("the flood has ended", lambda: messages("--grep", "^300 "))
+        for name in ("n1", "n2"):
+            sh(name, "journalctl --rotate")
+            until("it is sorted", lambda name=name: not sh(name, "find /var/log/journal -name '*system@*'"))
+        compose(PROJECT, "exec", "web", "sh", "-c", "echo last >/proc/1/fd/1")
+        until("it is still followed", lambda: "last" in printed())
+    numbers = [int(line.split()[0]) for line in messages("--tail", "all")[:-1]]
+    assert numbers == list(range(numbers[0], 301)) and 50 < len(numbers) < 150, numbers
+    assert all(before) and kept() == before
+    group = sh("n2", "systemctl show --value --property=ControlGroup 'diary:*'")
+    assert group.startswith("/system.slice/system-units.slice/system-units-diary.slice/"), group
 
 
 @slow

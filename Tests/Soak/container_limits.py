@@ -71,7 +71,8 @@ def run(*words, **options):
 
 
 def counter(unit, file, name):
-    lines = run("cat", f"/sys/fs/cgroup/system.slice/{unit}.service/{file}").stdout.decode().splitlines()
+    path = f"/sys/fs/cgroup/system.slice/system-units.slice/{unit}.service/{file}"
+    lines = run("cat", path).stdout.decode().splitlines()
     return int(dict(line.split() for line in lines)[name])
 
 

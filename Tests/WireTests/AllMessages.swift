@@ -240,6 +240,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     MachineRecord.self,
     DaemonState.self,
     DiskUsage.self,
+    ReachedLimit.self,
     CertificateValidity.self,
     MachineHealth.self,
     VolumeRecord.self,

@@ -457,6 +457,51 @@ void   martlet__scheduler__disk_usage__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__disk_usage__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__reached_limit__init
+                     (Martlet__Scheduler__ReachedLimit         *message)
+{
+  static const Martlet__Scheduler__ReachedLimit init_value = MARTLET__SCHEDULER__REACHED_LIMIT__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__reached_limit__get_packed_size
+                     (const Martlet__Scheduler__ReachedLimit *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__reached_limit__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__reached_limit__pack
+                     (const Martlet__Scheduler__ReachedLimit *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__reached_limit__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__reached_limit__pack_to_buffer
+                     (const Martlet__Scheduler__ReachedLimit *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__reached_limit__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__ReachedLimit *
+       martlet__scheduler__reached_limit__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__ReachedLimit *)
+     protobuf_c_message_unpack (&martlet__scheduler__reached_limit__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__reached_limit__free_unpacked
+                     (Martlet__Scheduler__ReachedLimit *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__reached_limit__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__certificate_validity__init
                      (Martlet__Scheduler__CertificateValidity         *message)
 {
@@ -2143,7 +2188,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__daemon_state__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__daemon_state__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__disk_usage__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__scheduler__disk_usage__field_descriptors[5] =
 {
   {
     "path",
@@ -2181,16 +2226,42 @@ static const ProtobufCFieldDescriptor martlet__scheduler__disk_usage__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "largest_unit",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DiskUsage, largest_unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "largest_bytes",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__DiskUsage, largest_bytes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__disk_usage__field_indices_by_name[] = {
   2,   /* field[2] = free_bytes */
+  4,   /* field[4] = largest_bytes */
+  3,   /* field[3] = largest_unit */
   0,   /* field[0] = path */
   1,   /* field[1] = used_percent */
 };
 static const ProtobufCIntRange martlet__scheduler__disk_usage__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__disk_usage__descriptor =
 {
@@ -2200,11 +2271,88 @@ const ProtobufCMessageDescriptor martlet__scheduler__disk_usage__descriptor =
   "Martlet__Scheduler__DiskUsage",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__DiskUsage),
-  3,
+  5,
   martlet__scheduler__disk_usage__field_descriptors,
   martlet__scheduler__disk_usage__field_indices_by_name,
   1,  martlet__scheduler__disk_usage__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__disk_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__reached_limit__field_descriptors[4] =
+{
+  {
+    "namespace",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ReachedLimit, namespace_),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "resource",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ReachedLimit, resource),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "limit",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ReachedLimit, limit),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unenforced",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ReachedLimit, unenforced),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__reached_limit__field_indices_by_name[] = {
+  2,   /* field[2] = limit */
+  0,   /* field[0] = namespace */
+  1,   /* field[1] = resource */
+  3,   /* field[3] = unenforced */
+};
+static const ProtobufCIntRange martlet__scheduler__reached_limit__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__reached_limit__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.ReachedLimit",
+  "ReachedLimit",
+  "Martlet__Scheduler__ReachedLimit",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__ReachedLimit),
+  4,
+  martlet__scheduler__reached_limit__field_descriptors,
+  martlet__scheduler__reached_limit__field_indices_by_name,
+  1,  martlet__scheduler__reached_limit__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__reached_limit__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__certificate_validity__field_descriptors[2] =
@@ -2258,7 +2406,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__certificate_validity__descr
   (ProtobufCMessageInit) martlet__scheduler__certificate_validity__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_health__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_health__field_descriptors[6] =
 {
   {
     "daemons",
@@ -2320,6 +2468,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_health__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "limits",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__MachineHealth, n_limits),
+    offsetof(Martlet__Scheduler__MachineHealth, limits),
+    &martlet__scheduler__reached_limit__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_health__field_indices_by_name[] = {
   4,   /* field[4] = ca */
@@ -2327,11 +2487,12 @@ static const unsigned martlet__scheduler__machine_health__field_indices_by_name[
   2,   /* field[2] = clock_offset */
   0,   /* field[0] = daemons */
   1,   /* field[1] = disks */
+  5,   /* field[5] = limits */
 };
 static const ProtobufCIntRange martlet__scheduler__machine_health__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor =
 {
@@ -2341,7 +2502,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor 
   "Martlet__Scheduler__MachineHealth",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineHealth),
-  5,
+  6,
   martlet__scheduler__machine_health__field_descriptors,
   martlet__scheduler__machine_health__field_indices_by_name,
   1,  martlet__scheduler__machine_health__number_ranges,

@@ -51,6 +51,21 @@ package struct JournalRecord {
             })
     }
 
+    /// An entry in the journal's export format, of fields that are given as `NAME=VALUE`.
+    package static func export(_ fields: [[UInt8]], into bytes: inout [UInt8]) {
+        for field in fields {
+            if field.contains(0x0A), let equals = field.firstIndex(of: 0x3D) {
+                bytes += field[..<equals] + [0x0A]
+                bytes.append(little: UInt64(field.count - equals - 1))
+                bytes += field[(equals + 1)...]
+            } else {
+                bytes += field
+            }
+            bytes.append(0x0A)
+        }
+        bytes.append(0x0A)
+    }
+
     package func text(_ name: String) -> String? {
         field(name).map { String(decoding: $0, as: UTF8.self) }
     }

@@ -5,6 +5,7 @@
 ///   is its search.
 /// - `JournalRecord` says which program wrote an entry, and `LineJoiner` joins lines that were split.
 /// - `EntryDecoder` reads a machine's answer, and `LogMerge` orders those of all machines by time.
+/// - `LogRetention` gives each `LogOwner` its own space on a machine.
 /// - `LogLine` is an entry with its machine, and how it is shown.
 ///
 /// Invariants:

@@ -110,8 +110,16 @@ package struct MachineMonitor: Equatable, Sendable {
         }
     }
 
-    package mutating func observe(disks: [DiskUsage]) {
+    package mutating func observe(limits: [ReachedLimit]) { health.limits = limits }
+
+    package mutating func observe(
+        disks: [DiskUsage], largestUnit: (unit: String, bytes: UInt64)? = nil
+    ) {
         health.disks = disks.map { disk in
+            var disk = disk
+            if let largestUnit, disk.isFilling, disk.holdsUnits, largestUnit.bytes >= 1 << 20 {
+                (disk.largestUnit, disk.largestBytes) = largestUnit
+            }
             let old = health.disks.first { $0.path == disk.path }
             return old.flatMap { disk.differsNotably(from: $0) ? nil : $0 } ?? disk
         }
@@ -186,6 +194,8 @@ extension DiskUsage {
     }
 
     fileprivate func differsNotably(from old: DiskUsage) -> Bool {
+        let growth = max(largestBytes, old.largestBytes) - min(largestBytes, old.largestBytes)
+        guard largestUnit == old.largestUnit, growth <= old.largestBytes / 10 else { return true }
         let change = max(usedPercent, old.usedPercent) - min(usedPercent, old.usedPercent)
         guard max(usedPercent, old.usedPercent) + 5 >= DiskUsage.fillingPercent else {
             return change >= 5

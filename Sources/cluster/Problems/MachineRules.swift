@@ -10,6 +10,7 @@ extension ClusterView {
             let isRebooting = reboots.machines.contains(name)
             let transient = machines[name].map { daemons(of: name, $0) } ?? [offline(name, at: now)]
             return transient.map { $0.excused(if: isRebooting) } + disks(of: name)
+                + (machines[name]?.health?.limits ?? []).map { $0.finding(on: name) }
                 + [clock(of: name), provisioningFailure(of: name), updateAlarms(of: name)]
                 .compactMap { $0.map { Finding($0) } }
         }
@@ -89,11 +90,14 @@ extension ClusterView {
     private func disks(of name: String) -> [Finding] {
         (machines[name]?.health?.disks ?? []).compactMap { disk in
             guard disk.isFilling else { return nil }
+            let user =
+                "; of the units, '\(disk.largestUnit)' has the most, \(disk.largestBytes >> 20) MiB"
             return Finding(
                 problem(
                     "disk/\(name)\(disk.path)", .diskFilling,
                     disk.isFull ? .error : .warning, on: name,
-                    "has a disk that is \(disk.usedPercent)% full: \(disk.path), with \(disk.freeBytes >> 20) MiB free",
+                    "has a disk that is \(disk.usedPercent)% full: \(disk.path), with \(disk.freeBytes >> 20) MiB free"
+                        + (disk.largestUnit.isEmpty ? "" : user),
                     run: shell(name, "du -xh --max-depth=3 \(disk.path.shellWord)")))
         }
     }

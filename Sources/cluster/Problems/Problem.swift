@@ -24,6 +24,8 @@ package struct Problem: Equatable, Sendable {
         case daemonFailed = "daemon-failed"
         case provisioningFailed = "provisioning-failed"
         case diskFilling = "disk-filling"
+        case limitReached = "limit-reached"
+        case limitNotEnforced = "limit-not-enforced"
         case storeUncompacted = "store-uncompacted"
         case clockWrong = "clock-wrong"
         case machineRemoved = "machine-removed"
@@ -94,6 +96,7 @@ package struct Problem: Equatable, Sendable {
     package struct Subject: Equatable, Sendable {
         package enum Kind: String, Sendable {
             case cluster, store, member, machine, volume, image, rollout, unit, service, domain
+            case project
         }
 
         package var kind: Kind
@@ -143,7 +146,7 @@ package struct Problem: Equatable, Sendable {
     package var sentence: String {
         switch subject.kind {
         case .cluster, .store: "the \(subject.name) \(cause)"
-        case .member, .machine, .volume, .image, .rollout, .unit, .service, .domain:
+        case .member, .machine, .volume, .image, .rollout, .unit, .service, .domain, .project:
             "\(subject.kind.rawValue) '\(subject.name)' \(cause)"
         }
     }

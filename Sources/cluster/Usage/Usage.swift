@@ -2,6 +2,7 @@
 ///
 /// - `UsageCounters` is one reading of a unit's cgroup, and `UsageMeter` turns readings into `UsagePoint`s.
 /// - `MemoryKills` tells a unit that ran out of memory from one that was killed otherwise.
+/// - `UnitSlices` limits what units use together, and `LimitWatch` says which limits they have reached.
 /// - `UsageRing` is a machine's points of the last day.
 /// - `UsageReport` joins the machines' answers into services and replicas, each with `UsageFigures`.
 /// - `UsageMetrics` is the same for Prometheus.

@@ -17,6 +17,24 @@ internal import Glibc
         if follows { try SystemJournal.check(unsafe sd_journal_get_fd(journal)) }
     }
 
+    /// Reads only these files. One that cannot be opened is left out, as in the machine's journal.
+    package init(files: [String]) throws(Failure) {
+        let readable = files.filter { path in
+            var alone: OpaquePointer?
+            defer { unsafe sd_journal_close(alone) }
+            return unsafe SystemJournal.open([path], &alone) >= 0
+        }
+        try SystemJournal.check(unsafe SystemJournal.open(readable, &journal))
+        try SystemJournal.check(unsafe sd_journal_set_data_threshold(journal, 0))
+    }
+
+    private static func open(_ files: [String], _ journal: inout OpaquePointer?) -> Int32 {
+        let copies = unsafe files.map { unsafe strdup($0) }
+        defer { for index in files.indices { unsafe free(copies[index]) } }
+        var paths = unsafe copies.map { unsafe UnsafePointer($0) } + [nil]
+        return unsafe sd_journal_open_files(&journal, &paths, 0)
+    }
+
     deinit { unsafe sd_journal_close(journal) }
 
     @discardableResult

@@ -12,6 +12,7 @@
 ///   `ChunkMarks` prepares for restic.
 /// - `FileArchive` packs a large relative mount that is only read as an image.
 /// - `MountHelper` makes a volume of a relative mount that is written to, and brings local edits there.
+/// - `QuotaHelper` puts what a confined container writes under its namespace's `ProjectQuota`.
 ///
 /// Invariants:
 /// - Only such edits are written into a volume in its place. Otherwise it is replaced whole, by renaming.

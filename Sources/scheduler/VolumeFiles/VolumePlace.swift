@@ -101,6 +101,8 @@ package struct VolumePlace {
     func take(into copy: String) throws {
         try checkReplaceable()
         try Paths.rename(data, to: copy + "/data")
+        // A copy that no unit runs on does not count against a namespace's disk limit.
+        try? ProjectQuota.release(copy + "/data")
     }
 
     /// Moves the files of a copy here. There must be none here.

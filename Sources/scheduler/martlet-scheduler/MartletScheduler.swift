@@ -12,6 +12,7 @@ import VolumeFiles
 /// - Leader/: `DispatcherShell` campaigns and, while it leads, writes the assignments.
 ///   `LeaderLoopShell` runs the other controllers.
 /// - Exec/: `MachineServer` serves logs, exec sessions, tunnels and the machine's status.
+/// - Logs/: `JournalKeeper` gives each unit its own space in the journal.
 /// - Volumes/: `VolumeShell` runs the tasks that copy volumes, as `VolumeHelper`.
 /// - FleetAPI/: `FleetAPIServer` serves fleet's HTTP API.
 ///
@@ -64,6 +65,8 @@ struct MartletScheduler: DaemonCommand {
     static func main() {
         if let code = ExecSupervisor.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         if let code = JournalHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
+        if let code = JournalKeeper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
+        if let code = QuotaHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         if let code = VolumeHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         if let code = MountHelper.runIfRequested(CommandLine.arguments) { Glibc.exit(code) }
         runMain()

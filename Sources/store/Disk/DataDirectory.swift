@@ -1,4 +1,5 @@
 internal import Base
+internal import CLinux
 internal import Glibc
 package import WAL
 
@@ -246,11 +247,9 @@ extension DataDirectory {
         return free
     }
 
-    /// What the file system of `path` still takes; nil when it cannot be asked.
+    /// What the file system of `path` still takes from this process; nil when it cannot be asked.
     package static func freeBytes(_ path: String) -> UInt64? {
-        var status = statvfs()
-        guard unsafe statvfs(path, &status) == 0 else { return nil }
-        return UInt64(status.f_bavail) * UInt64(status.f_frsize)
+        UInt64(exactly: unsafe martlet_available_bytes(path))
     }
 
     /// The bytes of the state's file, whether in use or not.

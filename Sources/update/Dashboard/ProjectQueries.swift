@@ -56,6 +56,7 @@ extension DashboardView {
         return all.filter { problem in
             let name = problem.subject.name
             return switch problem.subject.kind {
+            case .project: name == project
             case .unit, .volume, .image: name.hasPrefix(project + ":")
             case .service: services.contains(name)
             case .domain: hosts.contains { name == $0 || name.hasPrefix($0 + "/") }

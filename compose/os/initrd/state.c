@@ -2,6 +2,8 @@
 #include "initrd.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -42,9 +44,38 @@ static void bind_folder(const char *target, mode_t mode) {
     mount_or_fail(source, target, NULL, MS_BIND, NULL);
 }
 
+// Whether the file system has the feature "project", or with `is_possible` whether it can get it.
+// The offsets are those of ext4's superblock.
+static bool has_projects(const char *device, bool is_possible) {
+    uint32_t words[256] = {0};
+    int file = open(device, O_RDONLY | O_CLOEXEC);
+    bool is_read = pread(file, words, sizeof words, 1024) == sizeof words;
+    close(file);
+    bool is_clean = (words[0x38 / 4] >> 16) == 1 && !(words[0x60 / 4] & 0x4);
+    bool has_large_inodes = (words[0x58 / 4] & 0xFFFF) >= 256;
+    return is_read && (is_possible ? is_clean && has_large_inodes : words[0x64 / 4] & 0x2000);
+}
+
+// Project quotas limit the space of confined namespaces. tune2fs would also set the feature "quota",
+// and a release without the module quota_v2 could then not mount the partition.
+static void add_projects(const char *device) {
+    if (has_projects(device, false) || !has_projects(device, true)) return;
+    run((const char *[]){"/usr/sbin/debugfs", "-w", "-R", "feature project", device, NULL});
+}
+
+// The reserved blocks are root's by default, and so every container's. With a user that does not
+// exist, they are left to the processes with CAP_SYS_RESOURCE, which podman gives to no container.
+#define RESERVE "resuid=4294967294"
+
+static void mount_partition(const char *device) {
+    check_file_system("/usr/sbin/e2fsck", device);
+    add_projects(device);
+    const char *options = has_projects(device, false) ? RESERVE ",prjquota" : RESERVE;
+    mount_or_fail(device, "/var", "ext4", MS_NOATIME, options);
+}
+
 void mount_state(const char *device) {
-    if (device) check_file_system("/usr/sbin/e2fsck", device);
-    if (device) mount_or_fail(device, "/var", "ext4", MS_NOATIME, NULL);
+    if (device) mount_partition(device);
     else mount_or_fail("tmpfs", "/var", "tmpfs", MS_NOATIME, "mode=755,size=75%");
     unpack_kept_state();
     make_folder(STATE, 0700);

@@ -61,6 +61,24 @@ int martlet_sync_file_system(int descriptor);
 int64_t martlet_file_system_type(int descriptor);
 /// When a file was made, in nanoseconds since 1970; 0 if its file system does not say; statx(2).
 int64_t martlet_birth_time(const char *path);
+/// The project to which a file or directory belongs, for quotas.
+int64_t martlet_project(int descriptor);
+/// Gives it to a project, or with 0 to none. What is made in a directory later inherits that.
+int martlet_set_project(int descriptor, uint32_t project, bool is_directory);
+/// Lets a file be changed and deleted that the kernel has had as a quota file.
+int martlet_make_mutable(int descriptor);
+/// 1 if the mounted file system on `device` counts what projects use, and else 0.
+int martlet_has_project_quotas(const char *device);
+/// Makes it count and limit that, in a file of the format vfsv1.
+int martlet_start_project_quotas(const char *device, const char *file);
+/// Sets a project's hard limits, where 0 is none, or with `is_usage` what it uses.
+int martlet_set_project_quota(const char *device, uint32_t project, uint64_t bytes, uint64_t files,
+                              bool is_usage);
+/// The bytes of a file system that this process can still fill, with ext4's reserved blocks if it
+/// has CAP_SYS_RESOURCE.
+int64_t martlet_available_bytes(const char *path);
+/// Frees the blocks of a file from `offset` to its end, and keeps its size.
+int martlet_free_tail(int descriptor, int64_t offset);
 /// Sets or clears O_DIRECT, where the file system knows it.
 void martlet_pass_cache(int descriptor, bool passes);
 

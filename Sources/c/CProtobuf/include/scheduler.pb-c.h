@@ -26,6 +26,7 @@ typedef struct Martlet__Scheduler__MachineLoad Martlet__Scheduler__MachineLoad;
 typedef struct Martlet__Scheduler__MachineRecord Martlet__Scheduler__MachineRecord;
 typedef struct Martlet__Scheduler__DaemonState Martlet__Scheduler__DaemonState;
 typedef struct Martlet__Scheduler__DiskUsage Martlet__Scheduler__DiskUsage;
+typedef struct Martlet__Scheduler__ReachedLimit Martlet__Scheduler__ReachedLimit;
 typedef struct Martlet__Scheduler__CertificateValidity Martlet__Scheduler__CertificateValidity;
 typedef struct Martlet__Scheduler__MachineHealth Martlet__Scheduler__MachineHealth;
 typedef struct Martlet__Scheduler__VolumeRecord Martlet__Scheduler__VolumeRecord;
@@ -483,10 +484,41 @@ struct  Martlet__Scheduler__DiskUsage
    */
   uint32_t used_percent;
   uint64_t free_bytes;
+  /*
+   * While it is filling: the unit that has the most there, in its volumes and its container's own
+   * file system, and how much.
+   */
+  char *largest_unit;
+  uint64_t largest_bytes;
 };
 #define MARTLET__SCHEDULER__DISK_USAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__disk_usage__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A limit of a Confinement that has recently refused a namespace's units something on one machine.
+ */
+struct  Martlet__Scheduler__ReachedLimit
+{
+  ProtobufCMessage base;
+  char *namespace_;
+  /*
+   * "memory", "processes", "disk" or "files".
+   */
+  char *resource;
+  /*
+   * Bytes, or a count.
+   */
+  uint64_t limit;
+  /*
+   * The machine cannot enforce the limit, so it has not refused anything.
+   */
+  protobuf_c_boolean unenforced;
+};
+#define MARTLET__SCHEDULER__REACHED_LIMIT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__reached_limit__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 /*
@@ -522,10 +554,12 @@ struct  Martlet__Scheduler__MachineHealth
    */
   Martlet__Scheduler__CertificateValidity *certificate;
   Martlet__Scheduler__CertificateValidity *ca;
+  size_t n_limits;
+  Martlet__Scheduler__ReachedLimit **limits;
 };
 #define MARTLET__SCHEDULER__MACHINE_HEALTH__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_health__descriptor) \
-    , 0,NULL, 0,NULL, 0, NULL, NULL }
+    , 0,NULL, 0,NULL, 0, NULL, NULL, 0,NULL }
 
 
 struct  Martlet__Scheduler__VolumeRecord
@@ -1095,6 +1129,25 @@ Martlet__Scheduler__DiskUsage *
 void   martlet__scheduler__disk_usage__free_unpacked
                      (Martlet__Scheduler__DiskUsage *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__ReachedLimit methods */
+void   martlet__scheduler__reached_limit__init
+                     (Martlet__Scheduler__ReachedLimit         *message);
+size_t martlet__scheduler__reached_limit__get_packed_size
+                     (const Martlet__Scheduler__ReachedLimit   *message);
+size_t martlet__scheduler__reached_limit__pack
+                     (const Martlet__Scheduler__ReachedLimit   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__reached_limit__pack_to_buffer
+                     (const Martlet__Scheduler__ReachedLimit   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__ReachedLimit *
+       martlet__scheduler__reached_limit__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__reached_limit__free_unpacked
+                     (Martlet__Scheduler__ReachedLimit *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__CertificateValidity methods */
 void   martlet__scheduler__certificate_validity__init
                      (Martlet__Scheduler__CertificateValidity         *message);
@@ -1374,6 +1427,9 @@ typedef void (*Martlet__Scheduler__DaemonState_Closure)
 typedef void (*Martlet__Scheduler__DiskUsage_Closure)
                  (const Martlet__Scheduler__DiskUsage *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__ReachedLimit_Closure)
+                 (const Martlet__Scheduler__ReachedLimit *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__CertificateValidity_Closure)
                  (const Martlet__Scheduler__CertificateValidity *message,
                   void *closure_data);
@@ -1435,6 +1491,7 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descri
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__daemon_state__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__disk_usage__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__reached_limit__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__certificate_validity__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_health__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__volume_record__descriptor;

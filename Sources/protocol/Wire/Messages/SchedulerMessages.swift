@@ -896,13 +896,26 @@ package struct DiskUsage: WireMessage {
     /// As df(1) counts them: of its blocks, or of its inodes if that is more.
     package var usedPercent: UInt32
     package var freeBytes: UInt64
+    /// While it is filling: the unit that has the most there, in its volumes and its container's
+    /// own
+    /// file system, and how much.
+    package var largestUnit: String
+    package var largestBytes: UInt64
 
     package init() { self.init(path: "") }
 
-    package init(path: String = "", usedPercent: UInt32 = 0, freeBytes: UInt64 = 0) {
+    package init(
+        path: String = "",
+        usedPercent: UInt32 = 0,
+        freeBytes: UInt64 = 0,
+        largestUnit: String = "",
+        largestBytes: UInt64 = 0
+    ) {
         self.path = path
         self.usedPercent = usedPercent
         self.freeBytes = freeBytes
+        self.largestUnit = largestUnit
+        self.largestBytes = largestBytes
     }
 }
 
@@ -927,12 +940,70 @@ extension DiskUsage: @unsafe Packed {
         path = unsafe String(unpacking: raw.path)
         usedPercent = unsafe raw.used_percent
         freeBytes = unsafe raw.free_bytes
+        largestUnit = unsafe String(unpacking: raw.largest_unit)
+        largestBytes = unsafe raw.largest_bytes
     }
 
     package func pack(into raw: inout Martlet__Scheduler__DiskUsage, _ arena: MessageArena) {
         unsafe raw.path = arena.copy(path)
         unsafe raw.used_percent = usedPercent
         unsafe raw.free_bytes = freeBytes
+        unsafe raw.largest_unit = arena.copy(largestUnit)
+        unsafe raw.largest_bytes = largestBytes
+    }
+}
+
+/// A limit of a Confinement that has recently refused a namespace's units something on one machine.
+package struct ReachedLimit: WireMessage {
+    package var namespace: String
+    /// "memory", "processes", "disk" or "files".
+    package var resource: String
+    /// Bytes, or a count.
+    package var limit: UInt64
+    /// The machine cannot enforce the limit, so it has not refused anything.
+    package var unenforced: Bool
+
+    package init() { self.init(namespace: "") }
+
+    package init(
+        namespace: String = "", resource: String = "", limit: UInt64 = 0, unenforced: Bool = false
+    ) {
+        self.namespace = namespace
+        self.resource = resource
+        self.limit = limit
+        self.unenforced = unenforced
+    }
+}
+
+extension ReachedLimit {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ReachedLimit: @unsafe Packed {
+    package static var name: StaticString { "ReachedLimit" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__ReachedLimit>) {
+        unsafe martlet__scheduler__reached_limit__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__ReachedLimit) {
+        self.init()
+        namespace = unsafe String(unpacking: raw.namespace_)
+        resource = unsafe String(unpacking: raw.resource)
+        limit = unsafe raw.limit
+        unenforced = unsafe raw.unenforced != 0
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__ReachedLimit, _ arena: MessageArena) {
+        unsafe raw.namespace_ = arena.copy(namespace)
+        unsafe raw.resource = arena.copy(resource)
+        unsafe raw.limit = limit
+        unsafe raw.unenforced = unenforced ? 1 : 0
     }
 }
 
@@ -990,6 +1061,7 @@ package struct MachineHealth: WireMessage {
     /// Both are absent without TLS. Of several CAs, this is the one that expires last.
     package var certificate: CertificateValidity?
     package var ca: CertificateValidity?
+    package var limits: [ReachedLimit]
 
     package init() { self.init(daemons: []) }
 
@@ -998,13 +1070,15 @@ package struct MachineHealth: WireMessage {
         disks: [DiskUsage] = [],
         clockOffset: Int64 = 0,
         certificate: CertificateValidity? = nil,
-        ca: CertificateValidity? = nil
+        ca: CertificateValidity? = nil,
+        limits: [ReachedLimit] = []
     ) {
         self.daemons = daemons
         self.disks = disks
         self.clockOffset = clockOffset
         self.certificate = certificate
         self.ca = ca
+        self.limits = limits
     }
 }
 
@@ -1031,6 +1105,7 @@ extension MachineHealth: @unsafe Packed {
         clockOffset = unsafe raw.clock_offset
         certificate = unsafe CertificateValidity?(unpacking: raw.certificate)
         ca = unsafe CertificateValidity?(unpacking: raw.ca)
+        limits = unsafe Array(unpacking: raw.limits, raw.n_limits)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineHealth, _ arena: MessageArena) {
@@ -1041,6 +1116,8 @@ extension MachineHealth: @unsafe Packed {
         unsafe raw.clock_offset = clockOffset
         unsafe raw.certificate = arena.copy(certificate)
         unsafe raw.ca = arena.copy(ca)
+        unsafe raw.n_limits = limits.count
+        unsafe raw.limits = arena.copy(limits)
     }
 }
 

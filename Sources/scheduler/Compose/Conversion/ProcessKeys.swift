@@ -87,8 +87,15 @@ extension ServiceConverter {
         try logging.allow(["driver", "options"])
         let driver = try logging["driver"]?.text()
         if driver == "none" { return add("Container", "LogDriver", "none", logging) }
-        if driver != "journald" || logging["options"] != nil {
-            ignore(["logging"], of: node, "output goes to the journal, which limits its own size")
+        let reason = "output goes to the journal"
+        if driver != "journald" { ignore(["driver"], of: logging, reason) }
+        for (name, value) in try logging["options"]?.entries() ?? [] {
+            switch name {
+            case "max-size": add(LogBudget.section, "MaxSize", "\(try value.bytes())", value)
+            case "max-file":
+                add(LogBudget.section, "MaxFiles", "\(try value.integer(1...1_000_000))", value)
+            default: ignore([name], of: logging["options"], reason)
+            }
         }
     }
 

@@ -83,6 +83,10 @@ final class AgentShell {
         memoryTrimmer = MemoryTrimmer(on: loop)
         volumes.onTask = { runner.send(.ledger(.task($0, isDone: $1))) }
         volumes.onNotes = { runner.send(.ledger(.notes($0))) }
+        if let slices = installer.slices {
+            healthSampler.limits = LimitSampler(on: loop, slices, groups)
+            healthSampler.largestUnit = LargestUnitFinder(on: loop, groups, volumeSampler)
+        }
         bus.onDaemon = healthSampler.observe
         healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }

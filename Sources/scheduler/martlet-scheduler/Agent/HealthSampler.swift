@@ -1,5 +1,6 @@
 import Base
 import Client
+import ClusterModel
 import ClusterOperations
 import Daemon
 import EventLoop
@@ -21,6 +22,9 @@ final class HealthSampler {
     private var ticks = 0
     /// Called with each sample and each change of a daemon.
     var onSample: () -> Void = {}
+    /// Both are nil for a user's scheduler.
+    var limits: LimitSampler?
+    var largestUnit: LargestUnitFinder?
 
     /// The mounts and the members' clocks are read at every `slowInterval`-th interval.
     private static let interval = Instant.Span.seconds(2)
@@ -54,7 +58,10 @@ final class HealthSampler {
         }
         ticks += 1
         onSample()
-        monitor.observe(disks: mountPoints.compactMap(HealthSampler.usage))
+        let disks = mountPoints.compactMap(HealthSampler.usage)
+        largestUnit?.update(isNeeded: disks.contains { $0.isFilling && $0.holdsUnits })
+        monitor.observe(disks: disks, largestUnit: largestUnit?.largest)
+        monitor.observe(limits: limits?.sample() ?? [])
         monitor.observe(certificates: MachineHealth(certificatesOf: keyring?.context))
         if let health = monitor.takeUpdate(at: client.loop.now) { publish(health) }
     }

@@ -104,8 +104,12 @@ final class ImageShell {
             "systemd-run", "--quiet", "--pipe", "--collect", "--unit=\(name)",
             "--property=RuntimeMaxSec=\(ImageShell.pullSeconds)",
         ]
+        // An image must not take the disk's reserved blocks.
+        let limits =
+            words.contains("pull") ? ["--property=CapabilityBoundingSet=~CAP_SYS_RESOURCE"] : []
         Subprocess.start(
-            (isUser ? [] : transient) + words, timeout: .seconds(ImageShell.pullSeconds), on: loop,
+            (isUser ? [] : transient + limits) + words, timeout: .seconds(ImageShell.pullSeconds),
+            on: loop,
             then: then)
     }
 

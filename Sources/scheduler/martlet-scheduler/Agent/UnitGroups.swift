@@ -70,6 +70,16 @@ final class UnitGroups {
         entries.filter { $1.isRunning && !$1.folder.isEmpty }.mapValues(\.folder)
     }
 
+    var names: some Collection<String> { entries.keys }
+
+    /// The folders that take what the unit's container writes to its own file system.
+    func writableLayer(of unit: String) -> [String] {
+        guard let entry = entries[unit], entry.isRunning, !entry.folder.isEmpty else { return [] }
+        return UnitGroups.processes(in: entry.folder).prefix(UnitGroups.candidates).lazy
+            .map { MountTable(process: "\($0)").writableLayer(at: "/") }
+            .first { $0.first?.contains("/containers/") == true } ?? []
+    }
+
     /// The names, limits and kills of all units, sorted.
     var units: [UnitUsage] {
         entries.keys.sorted().map { name in

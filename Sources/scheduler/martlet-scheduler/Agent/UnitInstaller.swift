@@ -19,6 +19,8 @@ struct UnitInstaller {
     let containers: ContainerFiles
     let ledger: LedgerFiles
     private let environments: KeptEnvironments
+    /// Nil for a user's scheduler.
+    let slices: SliceFiles?
 
     static let maximumFileSize = 2 * UnitFiles.Limits.file
 
@@ -36,6 +38,7 @@ struct UnitInstaller {
             : ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map { $0 + "/systemd/system" }
         containers = try ContainerFiles(options, runtimeDirectory: runtimeDirectory)
         ledger = try LedgerFiles(options, runtimeDirectory: runtimeDirectory)
+        slices = isUser ? nil : SliceFiles(units: options.units)
         for folder in [stateDirectory, units, "\(runtimeDirectory)/taken"] {
             try SmallFile.makeFolder(folder)
         }
@@ -116,6 +119,7 @@ struct UnitInstaller {
         try writeCredentials(of: name, spec.secretMounts)
         try forgetSecrets(of: name, except: spec)
         if !isUser { try CensusUnit(for: name, in: units).install(text) }
+        try slices?.install(UnitName(name), UnitFile(text), nil)
         try ledger.require(terms.volumes, for: name)
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
@@ -152,6 +156,7 @@ struct UnitInstaller {
         try removeLinks(of: name)
         try containers.remove(name)
         try CensusUnit(for: name, in: units).remove()
+        try slices?.remove(name)
         try ledger.require([], for: name)
         if hasTransientFile(name) { try SmallFile.remove("\(transient)/\(name)") }
         for path in [transientRecord(name), "\(units)/\(name)", dropIn(name)] {

@@ -56,6 +56,12 @@ final class VolumeSampler {
         volumes[unit] = found.isEmpty ? nil : found
     }
 
+    func folders(of unit: String) -> [String] {
+        (volumes[unit] ?? []).filter { $0.kind != .sticky }.map {
+            "\($0.kind == .podman ? podmanFolder : stateFolder)/\($0.name)"
+        }
+    }
+
     func user(of volume: UnitVolume) -> String? {
         volumes.filter { $0.value.contains(where: volume.overlaps) }.keys.min()
     }

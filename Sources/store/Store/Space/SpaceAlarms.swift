@@ -202,8 +202,12 @@ extension Alarm {
         let start = Alarm.noSpace(on: name)
         let cause = words.hasPrefix(start) ? words : start + words
         let quorum = kind == .disk && hasPeers ? "; no quorum has space" : ""
-        return "\(cause)\(quorum). Delete keys and compact, or free disk space; writes resume "
-            + "automatically when usage drops below 90%"
+        // Deleting keys cannot help if all of them are a small part of what is missing.
+        let advice =
+            kind == .disk && usedBytes > 0 && usedBytes < 1 << 20
+            ? "Free disk space" : "Delete keys and compact, or free disk space"
+        return
+            "\(cause)\(quorum). \(advice); writes resume automatically when usage drops below 90%"
     }
 }
 
