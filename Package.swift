@@ -193,7 +193,10 @@ let package = Package(
         library("cluster/NetworkModel", ["UnitFiles", "Wire", "Base"]),
         library(
             "cluster/NetworkAllocation",
-            ["ClusterModel", "NetworkModel", "ServiceRegistration", "UnitFiles", "Wire", "Base"]),
+            [
+                "ClusterModel", "NetworkModel", "Projects", "ServiceRegistration", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library("cluster/ClusterModel", ["NetworkModel", "Volumes", "UnitFiles", "Wire", "Base"]),
         library(
             "cluster/ClusterOperations",
@@ -550,7 +553,7 @@ let package = Package(
             "cli/ServiceCommands",
             [
                 "ClusterModel", "ClusterOperations", "HostNetwork", "Daemon", "UnitFiles",
-                "ClusterQueries", "NetworkModel",
+                "ClusterQueries", "NetworkModel", "Records",
                 "CommandBase", "Balance", "Catalog", "DNS", "ServiceRegistration", "TemplateFiles",
                 "Templates",
                 "Client", "EventLoop", "Wire", "Base", argumentParser,

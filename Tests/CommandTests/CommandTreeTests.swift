@@ -118,7 +118,8 @@ import Testing
             "logs", "stats", "health", "dashboard", "status", "top", "events", "webhook",
             "port-forward", "support-bundle",
             "update", "rollout", "provision", "release", "backup", "volume", "user", "role", "cert",
-            "service", "dns", "trace", "firewall", "install", "store", "keys", "token", "template",
+            "service", "dns", "trace", "firewall", "isolation", "install", "store", "keys", "token",
+            "template",
             "update-server",
         ]
         let names = ["martlet.1"] + nouns.map { "martlet-\($0).1" }

@@ -96,6 +96,27 @@ import UnitFiles
         #expect(try converted.unit("vpn").name.description == "shop:vpn.service")
     }
 
+    @Test(arguments: [
+        ("networks: [default]", "![X-Network]"),
+        ("networks: [front, back]", "Network=shop_back | Network=shop_front | !Internal="),
+        ("networks: [back]", "Network=shop_back | Internal=yes"),
+        ("networks: [edge, named]", "Network=edge | Network=other_default"),
+        ("network_mode: 'service:vpn'", "Network=shop_back | !Internal="),
+        ("network_mode: host", "Network=shop_front | Network=shop_default | !Network=edge"),
+        ("x-martlet: {cluster_apis: true}", "ClusterAPIs=yes | !Network="),
+    ])
+    func networksAreNamedAsInDocker(keys: String, lines: String) throws {
+        let rest = """
+              vpn: {image: vpn, networks: [back]}
+            networks:
+              front:
+              back: {internal: true}
+              edge: {external: true}
+              named: {name: other_default, external: true}
+            """
+        try Converted(web: keys, rest).expect(lines)
+    }
+
     @Test func peersReachEachOtherBeforeTheyAreHealthy() throws {
         let peer = "volumes: [./data:/a], healthcheck: {test: quorum}"
         let converted = try Converted(

@@ -15,6 +15,7 @@ import Wire
         var resolver = NameResolver(
             domain: DomainName("martlet")!, skyDomain: DomainName("skydns.local")!)
         (resolver.machine, resolver.clientNamespace) = ("m1", namespace)
+        resolver.clientNetworks = namespace.map { [$0 + "_default"] } ?? []
         guard
             case .answer(let answer, _) = resolver.resolve(
                 Question(DomainName(name)!, type, id: 1), in: cluster.catalog)
@@ -40,6 +41,16 @@ import Wire
         let question = Question(DomainName(name)!, .a, id: 1)
         let lost = resolver.lostService(question, from: client, in: cluster.catalog)
         #expect(lost == (isLost ? "db" : nil))
+    }
+
+    @Test mutating func aSharedNetworkGivesBareNamesOnlyWithIsolation() {
+        cluster.submit("shop:db.service", "Port=80\n[X-Network]\nNetwork=blog_default")
+        #expect(resolve("db", in: "blog") == "forwarded")
+        cluster.put(SystemKeys.isolation, [])
+        #expect(resolve("db", in: "blog") == cluster.address("shop:db"))
+        #expect(resolve("db", in: "other") == "forwarded")
+        cluster.submit("blog:db.service")
+        #expect(resolve("db", in: "blog") == cluster.address("blog:db"))
     }
 
     @Test mutating func aBareNameMeansTheOwnNamespaceAlone() {

@@ -238,6 +238,14 @@ import Wire
         #expect(try cluster.up([new]) { $0.named = ["seed"] }.entries[0].wanted?.text == new.text)
     }
 
+    @Test mutating func aJobDoesNotRunAgainJustToGetItsNetworks() throws {
+        let job = "[X-Martlet]\nJob=yes"
+        try cluster.deploy([TestCluster.service("seed", "ok 0", job)])
+        let new = TestCluster.service("seed", "ok 0", job + "\n[X-Network]\nNetwork=shop_back")
+        #expect(try cluster.up([new]).entries.map(\.action) == [nil])
+        #expect(try cluster.up([new]) { $0.named = ["seed"] }.entries[0].wanted?.text == new.text)
+    }
+
     @Test mutating func replicasTellWhichVolumesTheyDoNotKeep() throws {
         let config = #"Config={"Volumes":{"/data/":{},"/files":{},"/run/web":{}}}"#
         let more = "Volume=shop_files:/files\nTmpfs=/run\n[X-Image]\nName=a\n\(config)"

@@ -1,6 +1,7 @@
 """Runs a project of Tests/Cases/docker on the rig, and collects the answers to its cases."""
 
 import contextlib
+import functools
 import io
 import json
 import shlex
@@ -42,8 +43,20 @@ class Run:
     nodes = ("n1",)
 
     def __init__(self, project):
-        self.project, self.folder, self.cases = project, prepare(project), cases(project)
-        self.places = {}
+        self.project, self.folder, self.places = project, prepare(project), {}
+
+    @functools.cached_property
+    def cases(self):
+        return cases(self.project)
+
+    @contextlib.contextmanager
+    def running(self):
+        """For a project without cases."""
+        try:
+            self.up()
+            yield
+        finally:
+            self.down()
 
     def answers(self):
         for name in self.nodes:

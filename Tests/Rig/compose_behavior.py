@@ -54,6 +54,12 @@ def test_names():
 
 
 @slow
+def test_networks():
+    with MartletRun("neighbour").running():
+        check("networks")
+
+
+@slow
 def test_lifecycle():
     check("lifecycle")
 
@@ -68,9 +74,15 @@ def test_differences():
     check("differences")
 
 
+def setup():
+    push_images()
+    martlet("isolation", "on", "--yes")
+
+
 def cleanup():
+    martlet("isolation", "off")
     for name in MartletRun.nodes:
         node(name, "rm", "-rf", OUT, "/run/cdi", "/var/host")
 
 
-main(__doc__, globals(), push_images, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)
+main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

@@ -99,6 +99,7 @@ def test_one_machine_is_a_complete_cluster():
     assert "The cluster is healthy" in said and "A     10.99.0.1" in said and "keep a copy" in said, said
     expect(["n1"])
     assert sh("n1", f"cat {OWN_FILE}") == "kept"
+    assert "isolation is on" in operator("isolation").stdout
     acme.start()
     assert f"https://{DOMAIN}/" in compose("up").stdout
     client = [SOURCE / "client.py", "--domain", DOMAIN, "--ca", acme.ROOT, LEDGER.path, *ADDRESSES.values()]

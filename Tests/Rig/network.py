@@ -7,7 +7,7 @@ import sys
 
 from clusters import TWO_WITH_REGISTRY
 from container_images import PROBE, REGISTRY, fetch, push, save
-from image_nodes import destructive, main, node, rig, slow, until
+from image_nodes import destructive, main, needs, node, rig, slow, until
 from network_checks import (
     DAEMON,
     await_datagrams,
@@ -161,6 +161,7 @@ def test_a_trace_names_the_step_that_fails():
         assert failed_step("db", "--from=app") == "firewall"
 
 
+@slow
 def test_names_resolve_on_a_network_of_ones_own():
     sh("n1", f"docker network create back; docker run -d --name till --network back {PROBE} httpd -f -h /app")
     script = "wget -qO- till/version && wget -qO- db && wget -qO- db.service.martlet"
@@ -175,6 +176,7 @@ def test_an_imported_service_has_all_its_ports_at_one_address():
     martlet("unit", "destroy", "--yes", "--no-block", "staging:pod@")
 
 
+@slow
 def test_udp_flows_and_unanswered_connections_follow_their_service():
     """One flow goes to a port that is not declared. The other begins before its port is published."""
     martlet("unit", "start", server("sink", "old", "n2"))
@@ -195,6 +197,7 @@ def test_udp_flows_and_unanswered_connections_follow_their_service():
     martlet("unit", "destroy", "--yes", "sink", "intake")
 
 
+@slow
 def test_a_connection_is_reset_when_its_instance_is_lost_with_its_machine():
     """The client has no timeout, and sends a part of its request every second."""
 
@@ -224,13 +227,11 @@ def test_a_connection_survives_the_restart_of_every_daemon():
     until("it is answered", lambda: "production" in sh("n1", "podman exec app sh -c 'touch /go; cat /page'"))
 
 
-def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
-    def inside(script):
-        return node("n2", "podman", "exec", "carrier", "sh", "-c", script, check=False).stdout
+def inside(script):
+    return node("n2", "podman", "exec", "carrier", "sh", "-c", script, check=False).stdout
 
-    def conflicts():
-        return [row for row in query("health")["problems"] if row["kind"] == "volume-diverged"]
 
+def test_files_and_secrets_reach_a_workers_container():
     (FOLDER / "site" / "empty").mkdir(parents=True)
     save("site/index.html", "one").chmod(0o600)
     save("site/it's 100%.sh", "#!/bin/sh\necho ran\n").chmod(0o700)
@@ -248,6 +249,14 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     assert inside("cat /run/secrets/* /etc/key") == "<db_password.3><key.new><key>"
     assert inside("echo changed >>/edit/index.html; cat /edit/index.html") == "onechanged\n"
 
+
+@slow
+@needs(test_files_and_secrets_reach_a_workers_container)
+def test_files_roll_out_with_their_container():
+    def conflicts():
+        return [row for row in query("health")["problems"] if row["kind"] == "volume-diverged"]
+
+    unit = FOLDER / "carrier.container"
     save("site/index.html", "two")
     assert "+Text=|two|" in martlet("unit", "diff", unit, code=None).stdout
     # The old container runs on while the new image cannot be pulled.
@@ -273,6 +282,7 @@ def test_files_and_secrets_reach_a_workers_container_and_roll_out_with_it():
     martlet("volume", "remove", conflict["subject"], "--yes")
 
 
+@slow
 def test_a_container_without_a_port_is_healthy_while_its_own_check_passes():
     def is_reported_healthy():
         return [place["health"] for place in query("unit", "list", "checked")[0]["machines"]] == ["healthy"]

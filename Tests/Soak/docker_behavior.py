@@ -66,6 +66,11 @@ def test_names():
     check("names")
 
 
+def test_networks():
+    with DockerRun("neighbour").running():
+        check("networks")
+
+
 def test_lifecycle():
     check("lifecycle")
 

@@ -17,7 +17,7 @@ import bucket
 from browser import curl
 from dashboard_pages import browser, picture, serve
 from image_archives import builder_environment
-from image_nodes import main, reboot, rig, until
+from image_nodes import main, needs, reboot, rig, until
 from nodes import ROOT
 from project_commands import forwarded, press, running
 from releases import FOLDER, bundle, cluster, martlet, query
@@ -71,7 +71,7 @@ def setup():
     (PROJECT / "token.txt").write_text("one")
     for words in (["init", "--quiet"], ["add", "compose.yaml"], ["commit", "--quiet", "--message", "Begin"]):
         git(*words)
-    cluster(3)
+    cluster(3, isolate=True)
     acme.start()
     martlet("backup", "target", "set", bucket.start(fails_every=0))
     os.environ.update(builder_environment())
@@ -156,6 +156,17 @@ def test_a_staging_copy_runs_beside_production():
     del os.environ["DOMAIN"]
     os.environ["GREETING"] = "welcome"
     assert (site("staging.test"), site()) == ("release 2 staging two", "release 2 welcome two")
+
+
+@needs(test_a_staging_copy_runs_beside_production)
+def test_staging_cannot_read_productions_data():
+    def ask(project, host):
+        words = ("exec", "-T", "db", "redis-cli", "-h", host, "get", "order")
+        return martlet("compose", "-p", project, *words, code=None)
+
+    assert ask("lab", "db.lab").stdout.strip() == redis("get", "order") != ""
+    assert ask("staging", "db.staging").returncode == 0
+    assert "Connection refused" in ask("staging", "db.lab").stderr
 
 
 def test_ci_deploys_with_a_limited_credential():

@@ -142,6 +142,141 @@ void   martlet__network__service_record__free_unpacked
   assert(message->base.descriptor == &martlet__network__service_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__network__container_networks__init
+                     (Martlet__Network__ContainerNetworks         *message)
+{
+  static const Martlet__Network__ContainerNetworks init_value = MARTLET__NETWORK__CONTAINER_NETWORKS__INIT;
+  *message = init_value;
+}
+size_t martlet__network__container_networks__get_packed_size
+                     (const Martlet__Network__ContainerNetworks *message)
+{
+  assert(message->base.descriptor == &martlet__network__container_networks__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__network__container_networks__pack
+                     (const Martlet__Network__ContainerNetworks *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__network__container_networks__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__network__container_networks__pack_to_buffer
+                     (const Martlet__Network__ContainerNetworks *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__network__container_networks__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Network__ContainerNetworks *
+       martlet__network__container_networks__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Network__ContainerNetworks *)
+     protobuf_c_message_unpack (&martlet__network__container_networks__descriptor,
+                                allocator, len, data);
+}
+void   martlet__network__container_networks__free_unpacked
+                     (Martlet__Network__ContainerNetworks *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__network__container_networks__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__network__host_exposure__init
+                     (Martlet__Network__HostExposure         *message)
+{
+  static const Martlet__Network__HostExposure init_value = MARTLET__NETWORK__HOST_EXPOSURE__INIT;
+  *message = init_value;
+}
+size_t martlet__network__host_exposure__get_packed_size
+                     (const Martlet__Network__HostExposure *message)
+{
+  assert(message->base.descriptor == &martlet__network__host_exposure__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__network__host_exposure__pack
+                     (const Martlet__Network__HostExposure *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__network__host_exposure__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__network__host_exposure__pack_to_buffer
+                     (const Martlet__Network__HostExposure *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__network__host_exposure__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Network__HostExposure *
+       martlet__network__host_exposure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Network__HostExposure *)
+     protobuf_c_message_unpack (&martlet__network__host_exposure__descriptor,
+                                allocator, len, data);
+}
+void   martlet__network__host_exposure__free_unpacked
+                     (Martlet__Network__HostExposure *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__network__host_exposure__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__network__crossing_connection__init
+                     (Martlet__Network__CrossingConnection         *message)
+{
+  static const Martlet__Network__CrossingConnection init_value = MARTLET__NETWORK__CROSSING_CONNECTION__INIT;
+  *message = init_value;
+}
+size_t martlet__network__crossing_connection__get_packed_size
+                     (const Martlet__Network__CrossingConnection *message)
+{
+  assert(message->base.descriptor == &martlet__network__crossing_connection__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__network__crossing_connection__pack
+                     (const Martlet__Network__CrossingConnection *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__network__crossing_connection__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__network__crossing_connection__pack_to_buffer
+                     (const Martlet__Network__CrossingConnection *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__network__crossing_connection__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Network__CrossingConnection *
+       martlet__network__crossing_connection__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Network__CrossingConnection *)
+     protobuf_c_message_unpack (&martlet__network__crossing_connection__descriptor,
+                                allocator, len, data);
+}
+void   martlet__network__crossing_connection__free_unpacked
+                     (Martlet__Network__CrossingConnection *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__network__crossing_connection__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__network__open_port__init
                      (Martlet__Network__OpenPort         *message)
 {
@@ -476,7 +611,7 @@ const ProtobufCMessageDescriptor martlet__network__network_peer__descriptor =
   (ProtobufCMessageInit) martlet__network__network_peer__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__network__service_record__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__network__service_record__field_descriptors[4] =
 {
   {
     "address",
@@ -514,16 +649,29 @@ static const ProtobufCFieldDescriptor martlet__network__service_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "networks",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__ServiceRecord, n_networks),
+    offsetof(Martlet__Network__ServiceRecord, networks),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__network__service_record__field_indices_by_name[] = {
   0,   /* field[0] = address */
   1,   /* field[1] = declared */
+  3,   /* field[3] = networks */
   2,   /* field[2] = route */
 };
 static const ProtobufCIntRange martlet__network__service_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__network__service_record__descriptor =
 {
@@ -533,11 +681,203 @@ const ProtobufCMessageDescriptor martlet__network__service_record__descriptor =
   "Martlet__Network__ServiceRecord",
   "martlet.network",
   sizeof(Martlet__Network__ServiceRecord),
-  3,
+  4,
   martlet__network__service_record__field_descriptors,
   martlet__network__service_record__field_indices_by_name,
   1,  martlet__network__service_record__number_ranges,
   (ProtobufCMessageInit) martlet__network__service_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__network__container_networks__field_descriptors[3] =
+{
+  {
+    "address",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__ContainerNetworks, address),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "unit",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__ContainerNetworks, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "networks",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__ContainerNetworks, n_networks),
+    offsetof(Martlet__Network__ContainerNetworks, networks),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__network__container_networks__field_indices_by_name[] = {
+  0,   /* field[0] = address */
+  2,   /* field[2] = networks */
+  1,   /* field[1] = unit */
+};
+static const ProtobufCIntRange martlet__network__container_networks__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__network__container_networks__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.network.ContainerNetworks",
+  "ContainerNetworks",
+  "Martlet__Network__ContainerNetworks",
+  "martlet.network",
+  sizeof(Martlet__Network__ContainerNetworks),
+  3,
+  martlet__network__container_networks__field_descriptors,
+  martlet__network__container_networks__field_indices_by_name,
+  1,  martlet__network__container_networks__number_ranges,
+  (ProtobufCMessageInit) martlet__network__container_networks__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__network__host_exposure__field_descriptors[3] =
+{
+  {
+    "addresses",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__HostExposure, n_addresses),
+    offsetof(Martlet__Network__HostExposure, addresses),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "public_ports",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Network__HostExposure, n_public_ports),
+    offsetof(Martlet__Network__HostExposure, public_ports),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "containers",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Network__HostExposure, n_containers),
+    offsetof(Martlet__Network__HostExposure, containers),
+    &martlet__network__container_networks__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__network__host_exposure__field_indices_by_name[] = {
+  0,   /* field[0] = addresses */
+  2,   /* field[2] = containers */
+  1,   /* field[1] = public_ports */
+};
+static const ProtobufCIntRange martlet__network__host_exposure__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__network__host_exposure__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.network.HostExposure",
+  "HostExposure",
+  "Martlet__Network__HostExposure",
+  "martlet.network",
+  sizeof(Martlet__Network__HostExposure),
+  3,
+  martlet__network__host_exposure__field_descriptors,
+  martlet__network__host_exposure__field_indices_by_name,
+  1,  martlet__network__host_exposure__number_ranges,
+  (ProtobufCMessageInit) martlet__network__host_exposure__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__network__crossing_connection__field_descriptors[3] =
+{
+  {
+    "client",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__CrossingConnection, client),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "target",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__CrossingConnection, target),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "port",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__CrossingConnection, port),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__network__crossing_connection__field_indices_by_name[] = {
+  0,   /* field[0] = client */
+  2,   /* field[2] = port */
+  1,   /* field[1] = target */
+};
+static const ProtobufCIntRange martlet__network__crossing_connection__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__network__crossing_connection__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.network.CrossingConnection",
+  "CrossingConnection",
+  "Martlet__Network__CrossingConnection",
+  "martlet.network",
+  sizeof(Martlet__Network__CrossingConnection),
+  3,
+  martlet__network__crossing_connection__field_descriptors,
+  martlet__network__crossing_connection__field_indices_by_name,
+  1,  martlet__network__crossing_connection__number_ranges,
+  (ProtobufCMessageInit) martlet__network__crossing_connection__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__network__open_port__field_descriptors[4] =
@@ -617,7 +957,7 @@ const ProtobufCMessageDescriptor martlet__network__open_port__descriptor =
   (ProtobufCMessageInit) martlet__network__open_port__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__network__network_status__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__network__network_status__field_descriptors[15] =
 {
   {
     "wants_network",
@@ -751,11 +1091,63 @@ static const ProtobufCFieldDescriptor martlet__network__network_status__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "exposure",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__NetworkStatus, exposure),
+    &martlet__network__host_exposure__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "can_isolate",
+    13,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__NetworkStatus, can_isolate),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "isolates",
+    14,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Network__NetworkStatus, isolates),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "crossings",
+    15,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Network__NetworkStatus, n_crossings),
+    offsetof(Martlet__Network__NetworkStatus, crossings),
+    &martlet__network__crossing_connection__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__network__network_status__field_indices_by_name[] = {
+  12,   /* field[12] = can_isolate */
+  14,   /* field[14] = crossings */
   7,   /* field[7] = drops_large_packets */
+  11,   /* field[11] = exposure */
   5,   /* field[5] = failure */
   8,   /* field[8] = has_firewall */
+  13,   /* field[13] = isolates */
   4,   /* field[4] = mtu */
   9,   /* field[9] = open_ports */
   2,   /* field[2] = public_key */
@@ -768,7 +1160,7 @@ static const unsigned martlet__network__network_status__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__network__network_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__network__network_status__descriptor =
 {
@@ -778,7 +1170,7 @@ const ProtobufCMessageDescriptor martlet__network__network_status__descriptor =
   "Martlet__Network__NetworkStatus",
   "martlet.network",
   sizeof(Martlet__Network__NetworkStatus),
-  11,
+  15,
   martlet__network__network_status__field_descriptors,
   martlet__network__network_status__field_indices_by_name,
   1,  martlet__network__network_status__number_ranges,

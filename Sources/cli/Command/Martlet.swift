@@ -66,7 +66,10 @@ package struct Martlet: ParsableCommand {
                 name: "Control access", subcommands: [UserNoun.self, RoleNoun.self, CertNoun.self]),
             CommandGroup(
                 name: "Inspect the network",
-                subcommands: [ServiceNoun.self, DNSNoun.self, TraceVerb.self, FirewallVerb.self]),
+                subcommands: [
+                    ServiceNoun.self, DNSNoun.self, TraceVerb.self, FirewallVerb.self,
+                    IsolationVerb.self,
+                ]),
             CommandGroup(name: "Install by hand", subcommands: [InstallVerb.self]),
             CommandGroup(
                 name: "From CoreOS and etcd",

@@ -100,6 +100,7 @@ package struct ComposeUpVerb: Verb {
         if forceRecreate { draft.recreated = Set(services.isEmpty ? project.services : services) }
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
+        if !isSilent { try warnWithoutIsolation(session) }
         try confirm(preview, session)
         let question = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
         let mounts = try MountDelivery(draft.localVolumes, client, question)
@@ -157,6 +158,14 @@ package struct ComposeUpVerb: Verb {
         }
         try mounts.markAsSent()
         return plan
+    }
+
+    private func warnWithoutIsolation(_ session: CommandContext) throws(CommandError) {
+        let (key, what) = (SystemKeys.isolation, "read whether networks are isolated")
+        guard try session.mayRead(key, what), try session.readKey(key, what) == nil else { return }
+        session.note(
+            "warning: networks do not separate services in this cluster: every container reaches "
+                + "every other. Try 'martlet isolation on'")
     }
 
     private func showRuns(_ client: ProjectClient, _ session: CommandContext) throws(CommandError) {

@@ -17,7 +17,7 @@ package struct TraceVerb: Verb {
         entry(
             "trace", "Trace each step from a service name to a connection.",
             more: """
-                Follows the name through DNS, the service's address, the tunnel, the firewall and \
+                Follows the name through DNS, the networks, the service's address, the tunnel, the firewall and \
                 up to 8 instances, and names the step that fails. It runs commands on the machines, \
                 as 'martlet machine shell' does. In a cluster with neither the container network nor \
                 the firewall, and without --from, it connects to one instance from this computer. \

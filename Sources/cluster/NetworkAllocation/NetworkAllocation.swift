@@ -9,7 +9,7 @@
 /// - A subnet or address changes only if the range no longer contains it.
 /// - Every transaction is conditional on the plan that it was computed from.
 ///
-/// Imports: `ClusterModel`, `NetworkModel`, `ServiceRegistration`, `Wire`, `Base`. Never: the
+/// Imports: `ClusterModel`, `NetworkModel`, `Projects`, `ServiceRegistration`, `Wire`, `Base`. Never: the
 /// store, clocks.
 package import Base
 package import ClusterModel
@@ -32,6 +32,8 @@ package struct NetworkAllocator: Sendable {
         let changes =
             NetworkAllocator.changes(old.peers, allocation.peers, NetworkPlan.key(ofPeer:))
             + NetworkAllocator.changes(old.services, records, NetworkPlan.key(of:))
+            + NetworkAllocator.changes(
+                old.exposures, allocation.exposures, NetworkPlan.key(ofExposure:))
         guard !changes.isEmpty || allocation.range != old.range else { return nil }
         let key = SystemKeys.networkHead
         let head = NetworkHead(
@@ -47,6 +49,7 @@ package struct NetworkAllocator: Sendable {
     package static func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         switch RecordKind(key: key) {
         case .units, .network: true
+        case .projects: view.network.range != nil
         case .services, .machines, .nodes: !view.networkStatuses.isEmpty
         default: false
         }

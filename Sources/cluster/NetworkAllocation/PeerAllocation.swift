@@ -32,6 +32,17 @@ struct PeerAllocation {
         refuseOtherRanges(than: range)
     }
 
+    /// Workers may read only the plan, so it has a copy of what each machine says about itself.
+    var exposures: [String: HostExposure] {
+        guard range != nil else { return [:] }
+        return view.networkStatuses.compactMapValues(\.exposure).mapValues {
+            HostExposure(
+                addresses: Array($0.addresses.prefix(NetworkLimits.exposed.addresses)),
+                publicPorts: Array($0.publicPorts.prefix(NetworkLimits.exposed.ports)),
+                containers: Array($0.containers.prefix(NetworkLimits.dynamicHosts.count)))
+        }
+    }
+
     /// The range stays while any machine works with it and does not ask for another. While services
     /// run it only widens, because their clients keep the addresses that they have resolved.
     private static func range(for applicants: [String], _ view: ClusterView) -> AddressRange? {

@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import NetworkModel
+internal import Projects
 internal import ServiceRegistration
 internal import UnitFiles
 internal import Wire
@@ -10,9 +11,11 @@ struct ServiceAllocation: Sendable {
     private struct Parsed: Sendable {
         var desired: DesiredUnitRecord
         var routes: [(id: ServiceID, route: String)]
+        var networks: [String] = []
     }
 
     private var parsed: [String: Parsed] = [:]
+    private var deploying: [String: (unit: ProjectUnit, networks: [String])] = [:]
     private var unusedSince: [ServiceID: Instant] = [:]
 
     /// Clients may still have the address of a service that is gone, and it may come back.
@@ -27,14 +30,14 @@ struct ServiceAllocation: Sendable {
         guard let range else { return records }
         for instance in view.instances.keys where ServiceRegistration.isName(instance.service) {
             let id = instance.serviceID
-            if records[id] == nil { records[id] = ServiceRecord() }
+            if records[id] == nil { records[id] = ServiceRecord(networks: old[id]?.networks ?? []) }
         }
         let unused = old.keys.filter { records[$0] == nil }.sorted()
         unusedSince = Dictionary(uniqueKeysWithValues: unused.map { ($0, unusedSince[$0] ?? now) })
         let hasRoom = records.count + unused.count <= range.serviceRange.count - 2
         for id in unused where hasRoom && now.since(unusedSince[id]!) < ServiceAllocation.retention
         {
-            records[id] = ServiceRecord()
+            records[id] = ServiceRecord(networks: old[id]?.networks ?? [])
         }
         ServiceAllocation.assignAddresses(&records, old, in: range.serviceRange)
         return records
@@ -43,17 +46,48 @@ struct ServiceAllocation: Sendable {
     private mutating func declarations(_ view: ClusterView) -> [ServiceID: ServiceRecord] {
         var records: [ServiceID: ServiceRecord] = [:]
         var current: [String: Parsed] = [:]
+        var networks: [ServiceID: Set<String>] = [:]
+        followDeployments(view)
         for (unit, desired) in view.desiredStates.sorted(by: { $0.key < $1.key }) {
             let entry =
                 parsed[unit].flatMap { $0.desired == desired ? $0 : nil }
                 ?? ServiceAllocation.parse(unit, desired)
             current[unit] = entry
+            for (id, _) in entry.routes {
+                networks[id, default: []].formUnion(
+                    entry.networks + (deploying[unit]?.networks ?? []))
+            }
             for (id, route) in entry.routes where records[id]?.route.isEmpty != false {
                 records[id] = ServiceRecord(declared: true, route: route)
             }
         }
         parsed = current
+        for (id, names) in networks
+        where names.sorted() != UnitNetworks(namespace: id.namespace).names {
+            records[id]?.networks = names.sorted()
+        }
         return records
+    }
+
+    /// During a deployment a service is in its old and its new networks, because its clients are not
+    /// all replaced at the same moment as it is.
+    private mutating func followDeployments(_ view: ClusterView) {
+        let earlier = exchange(&deploying, with: [:])
+        let active = Set(view.projects.filter(\.value.isActive).keys)
+        guard !active.isEmpty else { return }
+        for (unit, record) in view.projectUnits
+        where active.contains(ServiceID.namespace(of: unit)) {
+            guard let name = UnitName(exactly: unit) else { continue }
+            let texts = [record.before?.text, record.wanted?.text].compactMap { $0 }
+            deploying[unit] =
+                earlier[unit].flatMap { $0.unit == record ? $0 : nil }
+                ?? (record, texts.flatMap { ServiceAllocation.networks($0, of: name) })
+        }
+    }
+
+    private static func networks(_ text: String, of name: UnitName) -> [String] {
+        let named = text.contains(UnitNetworks.section) ? UnitSpec(text, of: name).networks : nil
+        return (named ?? UnitNetworks(namespace: ServiceID.namespace(of: name.description))).names
     }
 
     private static func parse(_ unit: String, _ desired: DesiredUnitRecord) -> Parsed {
@@ -69,7 +103,7 @@ struct ServiceAllocation: Sendable {
                 service.labels.first { $0.name == "Route" }?.value ?? ""
             )
         }
-        return Parsed(desired: desired, routes: routes)
+        return Parsed(desired: desired, routes: routes, networks: networks(desired.text, of: name))
     }
 
     /// A route stays with the namespace that had it first, so that all machines agree on its service.

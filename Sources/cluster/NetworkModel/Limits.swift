@@ -11,5 +11,7 @@ package enum NetworkLimits {
     package static let defaultMTU: UInt32 = 1_420
     /// The number of a machine's source addresses that firewalls admit.
     package static let sources = 4
+    /// The number of a machine's own addresses, and of its public ports, that other machines learn.
+    package static let exposed = (addresses: 32, ports: 1_000)
     package static let savedBytes = 64 << 20
 }

@@ -4,6 +4,7 @@
 /// - `AddressRange` is an IPv4 range, and divides the cluster's into service addresses and subnets.
 /// - `ServiceID` is a service's name with its namespace.
 /// - `FirewallOpening` is a port that the cloud-config opens.
+/// - `LocalContainer` is a container of this machine, with its links and networks.
 /// - `ContainerNetwork` has the names and paths through which a machine's daemons work together.
 ///
 /// Invariants:
@@ -19,6 +20,8 @@ package enum ContainerNetwork {
     /// The nftables tables, each with its family.
     package static let servicesTable = "ip martlet-network"
     package static let firewallTable = "inet martlet-firewall"
+    package static let isolationTable = "inet martlet-isolation"
+    package static let bridgeTable = "bridge martlet-isolation"
 
     package static let configFile = "/etc/martlet/network.conf"
     package static let stateFolder = "/var/lib/martlet/network"
@@ -31,12 +34,20 @@ package enum ContainerNetwork {
     package static let lastSubnetFile = stateFolder + "/last-subnet"
     /// The plan and all instances, as `SavedRecords`.
     package static let recordsFile = stateFolder + "/records"
+    /// The firewall's last rules, which the image loads before the network comes up.
+    package static let firewallFile = stateFolder + "/firewall.nft"
+    /// It exists while the machine isolates its containers, which then wait for their rules.
+    package static let isolatedFile = stateFolder + "/isolated"
+    /// It exists while the network's daemon runs.
+    package static let runtimeFolder = "/run/martlet-container-network"
     /// Discovery writes this machine's instances here, as `SavedRecords`.
     package static let localInstancesFile = "/run/martlet/instances"
     /// The network's daemon lists the services here to which most connections fail. Discovery publishes them.
-    package static let unreachableFile = "/run/martlet-container-network/unreachable"
+    package static let unreachableFile = runtimeFolder + "/unreachable"
     /// The scheduler writes each unit's `Public=` to a file with the unit's name.
     package static let publicPortsFolder = "/run/systemd/martlet/public"
+    /// The same for the lines of its `UnitNetworks`, if it has that section.
+    package static let networksFolder = "/run/systemd/martlet/networks"
     /// The image's OCI hook describes each container in a file that is named by its address.
     package static let containersFolder = "/run/martlet-containers/by-address"
 }

@@ -1,4 +1,5 @@
 internal import Base
+internal import UnitFiles
 package import Wire
 
 /// The records below "\0network/plan/".
@@ -28,6 +29,9 @@ package struct NetworkPlan: Equatable, Sendable {
     package var peers: [String: NetworkPeer] = [:]
     package var services: [ServiceID: ServiceRecord] = [:]
     package var ingress: IngressHead?
+    package var exposures: [String: HostExposure] = [:]
+    /// The setting that makes networks separate containers.
+    package var isIsolated = false
 
     package init() {}
 
@@ -42,6 +46,10 @@ package struct NetworkPlan: Equatable, Sendable {
             head = value.flatMap { try? NetworkHead(decoding: $0.span) }
         } else if key == SystemKeys.ingressHead {
             ingress = value.flatMap { try? IngressHead(decoding: $0.span) }
+        } else if key == SystemKeys.isolation {
+            isIsolated = value != nil
+        } else if let machine = name(SystemKeys.hostExposures) {
+            exposures[machine] = value.flatMap { try? HostExposure(decoding: $0.span) }
         } else if let machine = name(SystemKeys.networkPeers) {
             peers[machine] = value.flatMap { try? NetworkPeer(decoding: $0.span) }
         } else if let id = name(SystemKeys.serviceRecords).map({ ServiceID($0) }) {
@@ -55,6 +63,10 @@ package struct NetworkPlan: Equatable, Sendable {
         SystemKeys.networkPeers + Array(machine.utf8)
     }
 
+    package static func key(ofExposure machine: String) -> [UInt8] {
+        SystemKeys.hostExposures + Array(machine.utf8)
+    }
+
     package static func key(of service: ServiceID) -> [UInt8] {
         SystemKeys.serviceRecords + Array(service.description.utf8)
     }
@@ -62,6 +74,8 @@ package struct NetworkPlan: Equatable, Sendable {
     package var keys: [[UInt8]] {
         (head == nil ? [] : [SystemKeys.networkHead])
             + (ingress == nil ? [] : [SystemKeys.ingressHead])
+            + (isIsolated ? [SystemKeys.isolation] : [])
+            + exposures.keys.sorted().map(NetworkPlan.key(ofExposure:))
             + peers.keys.sorted().map(NetworkPlan.key(ofPeer:))
             + services.keys.sorted().map(NetworkPlan.key(of:))
     }
@@ -83,6 +97,11 @@ package struct NetworkPlan: Equatable, Sendable {
     package func address(of service: ServiceID) -> IPv4Address? {
         services[service].flatMap { IPv4Address($0.address) }
             .flatMap { range?.serviceRange.contains($0) == true ? $0 : nil }
+    }
+
+    package func networks(of service: ServiceID) -> [String] {
+        let named = services[service]?.networks ?? []
+        return named.isEmpty ? UnitNetworks(namespace: service.namespace).names : named
     }
 
     /// The smallest that any machine allows, so that a packet fits every tunnel.

@@ -59,6 +59,10 @@ extension ClusterView {
                 + "its traffic is not encrypted"
         } else if !["", range.description].contains(status.range) {
             cause = "asks for the range \(status.range), but \(range) stays until all machines do"
+        } else if network.isIsolated, !status.isolates {
+            cause =
+                "does not isolate its containers, so they reach every network; that needs the image "
+                + "of a release with 'martlet isolation'"
         } else {
             return nil
         }

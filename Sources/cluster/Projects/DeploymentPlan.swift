@@ -230,7 +230,9 @@ package struct DeploymentPlan {
         {
             // It starts anyway, so it takes what was held back from it.
             let comparison = TextComparison(wanted.text, request.text, of: request.unit)
-            if run.isService || !spec.latentVolumes.isEmpty || comparison.isFromEarlierRelease {
+            if run.isService || !spec.latentVolumes.isEmpty || comparison.isFromEarlierRelease
+                || comparison.onlyAddsNetworks
+            {
                 (wanted.text, wanted.count) = (request.text, 0)
             }
             wanted.restarts += 1
@@ -258,7 +260,7 @@ package struct DeploymentPlan {
             let image = UnitImage(kept, text: stored.text, of: request.unit)
             return comparison.doesSameWork(pin: image.flatMap(view.pin))
         }
-        return comparison.runsAlike
+        return (comparison.runsAlike || hasRun && comparison.onlyAddsNetworks)
             && (mounts[0] == mounts[1] || hasRun)
             && (kept.lifecycle == spec.lifecycle || hasEnded)
     }

@@ -16,9 +16,17 @@ struct TextComparison {
     }
 
     /// Whether the stored file serves for the wanted number of instances too.
-    var runsAlike: Bool {
+    var runsAlike: Bool { isAlike(apartFrom: nil) }
+
+    /// Earlier releases did not write the networks.
+    var onlyAddsNetworks: Bool {
+        old.networks == nil && new.networks != nil && isAlike(apartFrom: UnitNetworks.section)
+    }
+
+    private func isAlike(apartFrom section: String?) -> Bool {
         let settings = files.map { file in
-            file.settings.filter { !isIgnored($0) }.map { [$0.section, $0.key, $0.value] }
+            file.settings.filter { !isIgnored($0) && $0.section != section }
+                .map { [$0.section, $0.key, $0.value] }
         }
         return settings[0] == settings[1] && updatesAlike
     }

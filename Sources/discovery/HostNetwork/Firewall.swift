@@ -55,6 +55,14 @@ package struct Firewall: Equatable, Sendable {
         (self.machines, self.range) = (Set(machines).sorted(), range)
     }
 
+    /// What is open to everyone, apart from SSH and the cluster's own ports.
+    var publicPorts: [PortRange] {
+        let own =
+            [PortRange(22)] + Firewall.memberPorts.map { PortRange($0.0) }
+            + Firewall.portsForNAT.map(\.ports)
+        return entries.filter { $0.sources.isEmpty && !own.contains($0.ports) }.compactMap(\.ports)
+    }
+
     var openPorts: [OpenPort] {
         let sorted = entries.sorted {
             $0.ports?.numbers.lowerBound ?? .max < $1.ports?.numbers.lowerBound ?? .max

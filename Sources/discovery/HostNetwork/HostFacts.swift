@@ -16,6 +16,8 @@ package struct HostFacts: Equatable, Sendable {
 
     /// The MTU of the link that has each address.
     private(set) var mtus: [String: UInt32] = [:]
+    /// Those at which other machines may reach this one.
+    private(set) var ownAddresses: [String] = []
     package private(set) var hasLink = false
     /// Where podman forwards each published port. Two addresses may have the same port.
     private(set) var published: [PublishedPort] = []
@@ -23,7 +25,7 @@ package struct HostFacts: Equatable, Sendable {
     private var addresses: [LocalNetwork] = []
     private var routes: [LocalNetwork] = []
     /// The index of each container's link, and of those whose rules have been deleted.
-    private var containers: Set<Int64> = []
+    private(set) var containers: Set<Int64> = []
     private(set) var containersWithoutRules: Set<Int64> = []
     package private(set) var hasPodmanTable = false
 
@@ -40,16 +42,19 @@ package struct HostFacts: Equatable, Sendable {
     /// Takes the output of `ip -json address`. False if it is not that.
     package mutating func read(links text: String) -> Bool {
         guard let links = (try? JSON(parsing: Array(text.utf8)))?.items else { return false }
-        (mtus, addresses) = ([:], [])
+        (mtus, addresses, ownAddresses) = ([:], [], [])
         hasLink = links.contains { $0["ifname"]?.text == ContainerNetwork.link }
         let bridged = links.filter { $0["master"]?.text?.hasPrefix("podman") == true }
         containers = Set(bridged.compactMap { $0["ifindex"]?.integer })
         containersWithoutRules.formIntersection(containers)
         for link in links {
+            let name = link["ifname"]?.text ?? ""
+            let isOwn = !["lo", ContainerNetwork.link].contains(name) && !name.hasPrefix("podman")
             for local in (link["addr_info"]?.items ?? []).compactMap({ $0["local"]?.text }) {
                 mtus[local] = link["mtu"]?.integer.map { UInt32(clamping: $0) }
+                if isOwn, !local.hasPrefix("fe80:") { ownAddresses.append(local) }
                 guard let range = AddressRange(local + "/32") else { continue }
-                addresses.append(LocalNetwork(link: link["ifname"]?.text ?? "", range: range))
+                addresses.append(LocalNetwork(link: name, range: range))
             }
         }
         return true

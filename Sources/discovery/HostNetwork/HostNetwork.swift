@@ -5,13 +5,16 @@
 /// - `PodmanNetworks` decides what podman's network files hold.
 /// - `ServiceForwarding`, `Firewall` and `KernelRouteRules` each produce a `RuleTable`, which yields the
 ///   commands for nftables.
+/// - `Isolation` produces the two tables that keep containers within their networks. `Destinations` says
+///   what an address belongs to, and `Crossings` what isolation would refuse while it is off.
+/// - `ChangeBatches` says when the kernel gets a change.
 /// - `DatagramRoutes` says which UDP flows and TCP connections the kernel must forget.
 /// - `ConnectionCounts` finds services that cannot be reached, and `NetworkTrace` the step that fails.
 ///
 /// Invariants:
 /// - All forwarding is done by the kernel, and goes on without this daemon.
 /// - Missing records never take a working tunnel down. Only the settings do.
-/// - No table but the two of `ContainerNetwork` and that of kernel routes is changed.
+/// - No table but those of `ContainerNetwork` and that of kernel routes is changed.
 ///
 /// Imports: `Catalog`, `Balance`, `NetworkModel`, `UnitFiles`, `Wire`, `Base`. Never: sockets, files,
 /// clocks, the store.
@@ -46,6 +49,11 @@ package struct HostNetwork: Sendable {
     package var subnetInUse: AddressRange?
     /// The one from before the network was turned off. Containers may still run in it.
     package var lastSubnet: AddressRange?
+    /// All that the image's OCI hook has described; nil on a machine without that hook.
+    package var containers: [LocalContainer]?
+    /// Isolation was on when the daemon last ran, and the store has not been read since.
+    package var wasIsolated = false
+    package var crossings = Crossings()
 
     package init(machine: String, _ settings: NetworkSettings) {
         (self.machine, self.settings) = (machine, settings)
@@ -111,8 +119,11 @@ package struct HostNetwork: Sendable {
     }
 
     package var firewall: Firewall? {
-        guard settings.wantsFirewall else { return nil }
-        return Firewall(
+        settings.wantsFirewall ? openings : nil
+    }
+
+    private var openings: Firewall {
+        Firewall(
             settings, publicPorts: publicPorts,
             isIngress: plan.ingress?.machines.contains(machine) == true,
             hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
@@ -120,12 +131,46 @@ package struct HostNetwork: Sendable {
             range: tunnel?.range)
     }
 
-    /// Nil if the machine wants neither feature. `firewall` is the one that the kernel has.
-    package func status(publicKey: String, firewall: Firewall?, failure: String?) -> NetworkStatus?
-    {
+    private var runningContainers: [LocalContainer] {
+        (containers ?? []).filter { $0.links.contains { facts.containers.contains($0.index) } }
+    }
+
+    private var exposure: HostExposure {
+        let unfixed = runningContainers.flatMap { container in
+            container.links.flatMap(\.addresses).filter { text in
+                guard let address = IPv4Address(text) else { return false }
+                return subnetInUse?.contains(address) == true
+                    && !NetworkLimits.fixedHosts.contains(address.number & 255)
+            }.map {
+                ContainerNetworks(
+                    address: $0, unit: container.unit, networks: container.networks.names)
+            }
+        }
+        // The addresses of a machine behind NAT mean other hosts elsewhere.
+        return HostExposure(
+            addresses: plan.isBehindNAT(machine) ? [] : facts.ownAddresses.sorted(),
+            publicPorts: Set(openings.publicPorts.map(\.description)).sorted(), containers: unfixed)
+    }
+
+    private var destinations: Destinations? {
+        guard settings.wantsNetwork, containers != nil, let range = plan.range ?? subnetInUse
+        else { return nil }
+        return Destinations(records, range: range, own: exposure)
+    }
+
+    /// Nil if the machine cannot isolate its containers.
+    package var isolation: Isolation? {
+        destinations.map { Isolation(runningContainers, $0, isOn: plan.isIsolated || wasIsolated) }
+    }
+
+    /// Nil if the machine wants neither feature. `firewall` and `isolates` are what the kernel has.
+    package func status(
+        publicKey: String, firewall: Firewall?, isolates: Bool = false, failure: String?
+    ) -> NetworkStatus? {
         guard !settings.isOff else { return nil }
         // A range that does not fit this machine is not proposed to the cluster.
         let isProposed = settings.range.flatMap(facts.overlap) == nil
+        let noted = isolates || crossings.isEmpty ? nil : destinations
         return NetworkStatus(
             wantsNetwork: settings.wantsNetwork && (isProposed || subnetInUse != nil),
             range: isProposed ? settings.range?.description ?? "" : "", publicKey: publicKey,
@@ -133,6 +178,9 @@ package struct HostNetwork: Sendable {
             failure: failure ?? "",
             unreachable: monitor.unreachable, dropsLargePackets: monitor.dropsLargePackets,
             hasFirewall: firewall != nil, openPorts: firewall?.openPorts ?? [],
-            sources: plan.isBehindNAT(machine) ? [] : facts.sources)
+            sources: plan.isBehindNAT(machine) ? [] : facts.sources,
+            exposure: settings.wantsNetwork ? exposure : nil,
+            canIsolate: settings.wantsNetwork && containers != nil, isolates: isolates,
+            crossings: noted.map { crossings.connections(containers ?? [], $0) } ?? [])
     }
 }

@@ -20,6 +20,9 @@ package struct NetworkRecords: Sendable {
     /// The local discovery knows this machine's instances first, and also without the store.
     private var hasLocalSource = false
 
+    /// A healthy instance has changed or left, so clients may be sent to one that is stopping.
+    package var hasWithdrawal = false
+
     package static let prefixes = [SystemKeys.networkPlan, SystemKeys.services, SystemKeys.nodes]
 
     package init(machine: String) { self.machine = machine }
@@ -67,6 +70,7 @@ package struct NetworkRecords: Sendable {
         guard values[key] != value else { return }
         if key.starts(with: SystemKeys.services) {
             let id = String(decoding: key.dropFirst(SystemKeys.services.count), as: UTF8.self)
+            if catalog.instance(id)?.condition == .healthy { hasWithdrawal = true }
             let gone = value == nil && !isOwnInstance(key) ? catalog.instance(id) : nil
             lost[key] = gone.flatMap { $0.condition == .healthy ? Lost(instance: $0) : nil }
         }

@@ -1,12 +1,13 @@
 internal import Base
 package import Catalog
 package import NetworkModel
+internal import UnitFiles
 internal import Wire
 
 /// Follows a service's name from a machine or a container to each of its instances. It decides which
 /// commands to run where, and what their results mean.
 package struct NetworkTrace {
-    package enum Kind: String, Sendable { case dns, address, tunnel, firewall, instance }
+    package enum Kind: String, Sendable { case dns, network, address, tunnel, firewall, instance }
 
     package struct Step: Equatable, Sendable {
         package let kind: Kind
@@ -55,6 +56,7 @@ package struct NetworkTrace {
             entrance = Int(found.text).map { ["nsenter", "--target=\($0)", "--net"] } ?? []
         }
         resolve(name, from: unit)
+        if let unit, !entrance.isEmpty, !sharesNetwork(unit) { return }
         let routable = catalog[service].routable
         guard !routable.isEmpty else {
             let reason = catalog[service].instances.first { !$0.reason.isEmpty }?.reason
@@ -109,6 +111,25 @@ package struct NetworkTrace {
         let hint =
             isElsewhere && names == [service.name] ? "; from another namespace, use '\(short)'" : ""
         add(.dns, false, "'\(names[0])' does not resolve: \(reasons[0])\(hint)")
+    }
+
+    private mutating func sharesNetwork(_ unit: String) -> Bool {
+        guard catalog.plan.isIsolated, catalog.plan.hasTunnels(machine) else { return true }
+        let file = "\(ContainerNetwork.networksFolder)/\(unit)"
+        let answer = ask(["sh", "-c", #"[ ! -e "$0" ] || cat "$0""#, file])
+        guard answer.isSuccess else { return add(.network, false, answer.text) }
+        let own = UnitNetworks(
+            lines: answer.text.split(whereSeparator: \.isWhitespace).map(String.init),
+            namespace: ServiceID.namespace(of: unit))
+        let other = catalog.plan.networks(of: service)
+        if let shared = own.names.first(where: other.contains) {
+            return add(.network, true, "both are in '\(shared)'")
+        }
+        let list = { (names: [String]) in names.map { "'\($0)'" }.joined(separator: ", ") }
+        return add(
+            .network, false,
+            "they share no network: '\(unit)' is in \(list(own.names)), and '\(service)' in "
+                + "\(list(other)); add one to the 'networks' of both")
     }
 
     private mutating func checkRules() {

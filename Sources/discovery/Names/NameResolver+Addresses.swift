@@ -16,7 +16,7 @@ extension NameResolver {
     }
 
     /// What a container may leave out: everything after the service, or after its namespace. A bare
-    /// name never means a service of another namespace. Nil if the name is not the cluster's.
+    /// name means a service of another namespace only if the two share a network. Nil if the name is not the cluster's.
     func resolveShortName(_ question: Question, _ catalog: Catalog) -> Outcome? {
         var labels = question.name.labels
         guard clientNamespace != nil, catalog.plan.hasTunnels(machine) else { return nil }
@@ -27,8 +27,23 @@ extension NameResolver {
             addresses(ofDotted: question, catalog)
             ?? addresses(of: labels + [ownNamespace], catalog) ?? addresses(of: labels, catalog)
             ?? (labels.count == 1 ? addresses(ofInstance: labels[0], catalog) : nil)
-            ?? addresses(ofDockerName: labels, catalog)
+            ?? addresses(ofDockerName: labels, catalog) ?? addresses(ofShared: question, catalog)
         return found.map { .answer(foreign(records($0, question)), about: nil) }
+    }
+
+    /// A service of another namespace that is in one of the client's networks.
+    private func addresses(ofShared question: Question, _ catalog: Catalog) -> [IPAddress]? {
+        let labels = question.name.labels
+        let name = ServiceID.name(forDotted: labels.joined(separator: "."))
+        guard catalog.plan.isIsolated, isVisible(name),
+            labels.count == 1 || question.wants(.a) || question.wants(.aaaa)
+        else { return nil }
+        let shared = catalog.services(named: spelled(name)).first {
+            catalog.plan.networks(of: $0).contains(where: clientNetworks.contains)
+        }
+        return shared.flatMap(catalog.plan.address).flatMap { IPAddress($0.description) }.map {
+            [$0]
+        }
     }
 
     /// The service that a container of the network asks for in vain, because its machine has left the network.

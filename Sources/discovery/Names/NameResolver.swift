@@ -34,6 +34,8 @@ package struct NameResolver: Equatable, Sendable {
     package var machine = ""
     /// The namespace of the container that asks, which may be empty; nil for any other client.
     package var clientNamespace: String?
+    /// The networks of that container.
+    package var clientNetworks: [String] = []
     package var serial: UInt32 = 1
     package var sky = SkyTree()
     /// The paths that were read for the current query; see `Outcome.read`.

@@ -1,4 +1,4 @@
-/// One option of the sections `[X-Martlet]`, `[X-Fleet]`, `[X-Lifecycle]` and `[X-Update]`.
+/// One option of the sections `[X-Martlet]`, `[X-Fleet]`, `[X-Lifecycle]`, `[X-Update]` and `[X-Network]`.
 ///
 /// `all` is the only list of these options. `UnitSpec` accepts exactly the names in it, and the
 /// UNIT OPTIONS section of martlet-scheduler(8) is generated from it.
@@ -25,6 +25,7 @@ package struct SchedulingOption: Sendable {
 
     static let martletNames = (fleet + placement + running + data).map(\.name)
     static let lifecycleNames = lifecycle.map(\.name)
+    static let networkNames = network.map(\.name)
     static let fleetNames = all.filter(\.isFromFleet).map(\.name)
     /// The current name for each legacy name.
     static let currentNames = Dictionary(
@@ -32,7 +33,35 @@ package struct SchedulingOption: Sendable {
             option.legacyName.map { ($0, option.name) }
         })
 
-    package static let all = fleet + placement + running + lifecycle + [pace] + data
+    package static let all = fleet + placement + running + lifecycle + [pace] + data + network
+
+    private static let network = [
+        SchedulingOption(
+            name: "Network", section: UnitNetworks.section,
+            meaning: """
+                Put the unit's containers and services in these networks. While the cluster \
+                isolates networks, a container reaches only what shares one with it. A name means \
+                the same in every namespace. See 'martlet isolation'.
+                """,
+            values: "a list of names; each has \(UnitNetworks.nameSyntax)",
+            defaultValue: "NAMESPACE_default, or 'default' without a namespace",
+            example: "shop_back"),
+        SchedulingOption(
+            name: "Internal", section: UnitNetworks.section,
+            meaning: """
+                While the cluster isolates networks, give the unit's containers no way out of \
+                theirs.
+                """,
+            values: "yes or no", defaultValue: "no", example: "yes"),
+        SchedulingOption(
+            name: "ClusterAPIs", section: UnitNetworks.section,
+            meaning: """
+                While the cluster isolates networks, let the unit's containers reach the machines' \
+                own ports, etcd's APIs and every route. Otherwise they reach there only DNS and \
+                what is public.
+                """,
+            values: "yes or no", defaultValue: "no, or yes without a namespace", example: "yes"),
+    ]
 
     private static let pace = SchedulingOption(
         name: "Pace", section: LifecycleOptions.updateSection,
@@ -344,8 +373,8 @@ package struct SchedulingOption: Sendable {
             name: "Namespace",
             meaning: """
                 Require the unit to be in this namespace, which is the prefix of its name, as in \
-                'shop:web.service'. A namespace limits who may change the unit. It does not isolate \
-                the running unit.
+                'shop:web.service'. A namespace limits who may change the unit. Network= says \
+                what the running unit reaches.
                 """,
             values: "a name of up to \(Limits.word) letters, digits and '-'",
             defaultValue: "none; the unit's name decides", example: "shop"),

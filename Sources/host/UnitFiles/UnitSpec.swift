@@ -78,6 +78,8 @@ package struct UnitSpec: Equatable, Sendable {
     /// The unit has an `[X-Service]` section and no `Health=`. Its service checks then decide
     /// whether an update succeeds, and nothing else.
     package var usesServiceChecks = false
+    /// Nil without the section `[X-Network]`, which means `UnitNetworks(namespace:)`.
+    package var networks: UnitNetworks?
     /// Read them through `lifecycle`.
     package var lifecycleOptions = LifecycleOptions()
     /// It is a template whose instances all run on one machine.
@@ -101,6 +103,7 @@ package struct UnitSpec: Equatable, Sendable {
         (volumes, hostPaths) = (mounts.volumes, mounts.hostPaths.map(\.path))
         latentVolumes = RelativeMount.attached(in: file).map(\.volume)
         lifecycleOptions = LifecycleOptions(file, of: name, surges: update.surge > 0, &faults)
+        networks = UnitNetworks(file, of: name, &faults)
         keepsInstancesTogether =
             name.isTemplate
             && (followsOwnInstance(name) || machine != nil && !nameInstance(options))
@@ -163,7 +166,7 @@ package struct UnitSpec: Equatable, Sendable {
         (resolved.volumes, resolved.latentVolumes) = (volumes, latentVolumes)
         (resolved.hostPaths, resolved.keepsInstancesTogether) = (hostPaths, keepsInstancesTogether)
         (resolved.lifecycleOptions, resolved.count) = (lifecycleOptions, count)
-        resolved.optionalPorts = optionalPorts
+        (resolved.optionalPorts, resolved.networks) = (optionalPorts, networks)
         resolved.usesServiceChecks = usesServiceChecks && resolved.health == nil
         return (resolved, faults)
     }
@@ -202,6 +205,8 @@ package struct UnitSpec: Equatable, Sendable {
                 "; it belongs in [X-Martlet]"
             } else if SchedulingOption.lifecycleNames.contains(setting.key) {
                 "; it belongs in [X-Lifecycle]"
+            } else if SchedulingOption.networkNames.contains(setting.key) {
+                "; it belongs in [X-Network]"
             } else if lowered == "replicas" {
                 "; the number of instances is Count= in [X-Martlet]"
             } else {

@@ -6,7 +6,9 @@ package enum UnitWarnings {
         "Unit", "Install", "Service", "Socket", "Timer", "Path", "Mount", "Automount", "Slice",
         "Container",
     ]
-    private static let ownSections = ["X-Martlet", "X-Fleet", "X-Service", "X-Lifecycle"]
+    private static let ownSections = [
+        "X-Martlet", "X-Fleet", "X-Service", "X-Lifecycle", "X-Network",
+    ]
     /// Our option names that systemd has too.
     private static let sharedOptions = ["Conflicts", "Priority"]
     /// And those that Quadlet has.

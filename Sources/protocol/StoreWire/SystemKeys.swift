@@ -54,6 +54,8 @@ package enum SystemKeys {
     package static let networkHead = key("network/plan/head")
     package static let networkPeers = key("network/plan/peers/")
     package static let serviceRecords = key("network/plan/services/")
+    package static let hostExposures = key("network/plan/hosts/")
+    package static let isolation = key("network/plan/isolation")
     /// See proto/ingress.proto.
     package static let ingressHead = key("network/plan/ingress")
     package static let ingress = key("network/ingress/")

@@ -10,7 +10,8 @@ extension Provisioner {
     private static let resetMarker = Records.directory + "/reset"
     /// What the cloud-config says about the cluster.
     private static let joinFiles = [
-        Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.trust, Systemctl.targetLink,
+        Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.foundsIsolated, Paths.trust,
+        Systemctl.targetLink,
         "/etc/martlet/pki/next.key", "/etc/martlet/pki/ca.crt.denied", ContainerNetwork.configFile,
     ]
     /// What the machine got by joining it.
@@ -20,6 +21,7 @@ extension Provisioner {
         + ["store", "keys"].map { "/var/lib/martlet/" + $0 }
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
+        + [ContainerNetwork.firewallFile, ContainerNetwork.isolatedFile]
     /// The boot's own source stays, and so do the SSH keys, the users and the applications' data.
     private static let keptRecords = [
         "user-data", "custom-data", "source", "platform-network", "reset", lastCluster,

@@ -1,8 +1,10 @@
 import Client
+import CloudConfig
 import ClusterModel
+import Daemon
 import Wire
 
-/// Writes `SystemKeys.founding`.
+/// Writes `SystemKeys.founding`, and with it the settings that a cluster begins with.
 enum FoundingRecord {
     /// It does nothing in a recovered store. The client must have been served before the action runs.
     static func write(with client: Client) -> Action {
@@ -13,7 +15,10 @@ enum FoundingRecord {
             let absences = [SystemKeys.founding, SystemKeys.recovery].map {
                 Compare(target: .mod, key: $0, number: 0)
             }
-            let request = TxnRequest(compare: absences, success: [Operation(operation: .put(put))])
+            let isolates = FileStamp(of: Paths.foundsIsolated) != nil
+            let puts = [put] + (isolates ? [PutRequest(key: SystemKeys.isolation)] : [])
+            let request = TxnRequest(
+                compare: absences, success: puts.map { Operation(operation: .put($0)) })
             return client.transact(request, policy, then: then)
         }
     }

@@ -33,6 +33,8 @@ struct MartletOptions {
         "X-Martlet.File": "use 'configs' or 'volumes'",
         "X-Martlet.Image": "set 'image'",
         "X-Martlet.Namespace": "it is the project's name",
+        "X-Network.Network": "set 'networks'",
+        "X-Network.Internal": "set 'internal' on its networks",
         "Container.ContainerName": "set 'container_name'",
         "Service.ExecStart": "set 'command'",
     ]
@@ -106,7 +108,7 @@ struct MartletOptions {
             else {
                 throw item.invalid(expected: "one line, without a final backslash")
             }
-            if ["X-Martlet", LifecycleOptions.section].contains(section) {
+            if ["X-Martlet", LifecycleOptions.section, UnitNetworks.section].contains(section) {
                 value = try MartletOptions.translated(key, value, item)
             }
             options.append(Option(section: section, key: key, value: value, place: item.place))

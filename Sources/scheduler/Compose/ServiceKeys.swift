@@ -24,7 +24,7 @@ enum ServiceKeys {
         ),
         (["develop"], "files are not watched"),
         (["domainname"], "give the whole name in 'hostname'"),
-        (["external_links"], "a service of another project is reached as SERVICE.PROJECT"),
+        (["external_links"], "join the other project's network as an external one"),
         (["mac_address"], "the cluster assigns addresses"),
         (["storage_opt"], "containers have no disk quota"),
     ]

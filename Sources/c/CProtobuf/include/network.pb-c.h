@@ -18,6 +18,9 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Network__NetworkHead Martlet__Network__NetworkHead;
 typedef struct Martlet__Network__NetworkPeer Martlet__Network__NetworkPeer;
 typedef struct Martlet__Network__ServiceRecord Martlet__Network__ServiceRecord;
+typedef struct Martlet__Network__ContainerNetworks Martlet__Network__ContainerNetworks;
+typedef struct Martlet__Network__HostExposure Martlet__Network__HostExposure;
+typedef struct Martlet__Network__CrossingConnection Martlet__Network__CrossingConnection;
 typedef struct Martlet__Network__OpenPort Martlet__Network__OpenPort;
 typedef struct Martlet__Network__NetworkStatus Martlet__Network__NetworkStatus;
 typedef struct Martlet__Network__SavedRecord Martlet__Network__SavedRecord;
@@ -95,10 +98,79 @@ struct  Martlet__Network__ServiceRecord
    * The Route label of that unit.
    */
   char *route;
+  /*
+   * The networks of its units; none if that is only the default network of its namespace.
+   */
+  size_t n_networks;
+  char **networks;
 };
 #define MARTLET__NETWORK__SERVICE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__network__service_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL }
+
+
+/*
+ * A container without a fixed address. The others are known from their services' instances.
+ */
+struct  Martlet__Network__ContainerNetworks
+{
+  ProtobufCMessage base;
+  char *address;
+  char *unit;
+  size_t n_networks;
+  char **networks;
+};
+#define MARTLET__NETWORK__CONTAINER_NETWORKS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__network__container_networks__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
+
+
+/*
+ * What decides whether a container on another machine may connect to this one.
+ */
+struct  Martlet__Network__HostExposure
+{
+  ProtobufCMessage base;
+  /*
+   * All of the machine's own addresses.
+   */
+  size_t n_addresses;
+  char **addresses;
+  /*
+   * What every container may reach at them, such as "443/tcp" or "6000-6010/udp".
+   */
+  size_t n_public_ports;
+  char **public_ports;
+  size_t n_containers;
+  Martlet__Network__ContainerNetworks **containers;
+};
+#define MARTLET__NETWORK__HOST_EXPOSURE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__network__host_exposure__descriptor) \
+    , 0,NULL, 0,NULL, 0,NULL }
+
+
+/*
+ * A connection that isolation would refuse if it were on.
+ */
+struct  Martlet__Network__CrossingConnection
+{
+  ProtobufCMessage base;
+  /*
+   * The client's unit.
+   */
+  char *client;
+  /*
+   * A service, a unit, a machine or an address; human-readable.
+   */
+  char *target;
+  /*
+   * Such as "6379/tcp"; empty if it is not known.
+   */
+  char *port;
+};
+#define MARTLET__NETWORK__CROSSING_CONNECTION__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__network__crossing_connection__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -169,10 +241,27 @@ struct  Martlet__Network__NetworkStatus
    */
   size_t n_sources;
   char **sources;
+  /*
+   * Absent without the container network, and from earlier releases.
+   */
+  Martlet__Network__HostExposure *exposure;
+  /*
+   * It learns of each container before that starts, as the image does, and so can isolate them.
+   */
+  protobuf_c_boolean can_isolate;
+  /*
+   * The kernel has the rules that isolate its containers.
+   */
+  protobuf_c_boolean isolates;
+  /*
+   * What its containers have tried in the last seven days, since its daemon started.
+   */
+  size_t n_crossings;
+  Martlet__Network__CrossingConnection **crossings;
 };
 #define MARTLET__NETWORK__NETWORK_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__network__network_status__descriptor) \
-    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0, 0,NULL, 0,NULL }
+    , 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0, 0,NULL, 0,NULL, NULL, 0, 0, 0,NULL }
 
 
 struct  Martlet__Network__SavedRecord
@@ -256,6 +345,63 @@ Martlet__Network__ServiceRecord *
                       const uint8_t       *data);
 void   martlet__network__service_record__free_unpacked
                      (Martlet__Network__ServiceRecord *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Network__ContainerNetworks methods */
+void   martlet__network__container_networks__init
+                     (Martlet__Network__ContainerNetworks         *message);
+size_t martlet__network__container_networks__get_packed_size
+                     (const Martlet__Network__ContainerNetworks   *message);
+size_t martlet__network__container_networks__pack
+                     (const Martlet__Network__ContainerNetworks   *message,
+                      uint8_t             *out);
+size_t martlet__network__container_networks__pack_to_buffer
+                     (const Martlet__Network__ContainerNetworks   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Network__ContainerNetworks *
+       martlet__network__container_networks__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__network__container_networks__free_unpacked
+                     (Martlet__Network__ContainerNetworks *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Network__HostExposure methods */
+void   martlet__network__host_exposure__init
+                     (Martlet__Network__HostExposure         *message);
+size_t martlet__network__host_exposure__get_packed_size
+                     (const Martlet__Network__HostExposure   *message);
+size_t martlet__network__host_exposure__pack
+                     (const Martlet__Network__HostExposure   *message,
+                      uint8_t             *out);
+size_t martlet__network__host_exposure__pack_to_buffer
+                     (const Martlet__Network__HostExposure   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Network__HostExposure *
+       martlet__network__host_exposure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__network__host_exposure__free_unpacked
+                     (Martlet__Network__HostExposure *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Network__CrossingConnection methods */
+void   martlet__network__crossing_connection__init
+                     (Martlet__Network__CrossingConnection         *message);
+size_t martlet__network__crossing_connection__get_packed_size
+                     (const Martlet__Network__CrossingConnection   *message);
+size_t martlet__network__crossing_connection__pack
+                     (const Martlet__Network__CrossingConnection   *message,
+                      uint8_t             *out);
+size_t martlet__network__crossing_connection__pack_to_buffer
+                     (const Martlet__Network__CrossingConnection   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Network__CrossingConnection *
+       martlet__network__crossing_connection__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__network__crossing_connection__free_unpacked
+                     (Martlet__Network__CrossingConnection *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Network__OpenPort methods */
 void   martlet__network__open_port__init
@@ -344,6 +490,15 @@ typedef void (*Martlet__Network__NetworkPeer_Closure)
 typedef void (*Martlet__Network__ServiceRecord_Closure)
                  (const Martlet__Network__ServiceRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Network__ContainerNetworks_Closure)
+                 (const Martlet__Network__ContainerNetworks *message,
+                  void *closure_data);
+typedef void (*Martlet__Network__HostExposure_Closure)
+                 (const Martlet__Network__HostExposure *message,
+                  void *closure_data);
+typedef void (*Martlet__Network__CrossingConnection_Closure)
+                 (const Martlet__Network__CrossingConnection *message,
+                  void *closure_data);
 typedef void (*Martlet__Network__OpenPort_Closure)
                  (const Martlet__Network__OpenPort *message,
                   void *closure_data);
@@ -365,6 +520,9 @@ typedef void (*Martlet__Network__SavedRecords_Closure)
 extern const ProtobufCMessageDescriptor martlet__network__network_head__descriptor;
 extern const ProtobufCMessageDescriptor martlet__network__network_peer__descriptor;
 extern const ProtobufCMessageDescriptor martlet__network__service_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__network__container_networks__descriptor;
+extern const ProtobufCMessageDescriptor martlet__network__host_exposure__descriptor;
+extern const ProtobufCMessageDescriptor martlet__network__crossing_connection__descriptor;
 extern const ProtobufCMessageDescriptor martlet__network__open_port__descriptor;
 extern const ProtobufCMessageDescriptor martlet__network__network_status__descriptor;
 extern const ProtobufCMessageDescriptor martlet__network__saved_record__descriptor;

@@ -21,6 +21,8 @@ package struct ClusterFiles {
     package let token: JoinToken
     /// The containers' range; nil for the default.
     package var range: String?
+    /// Networks separate containers from the start.
+    package var isolates = false
     /// Where the operator reaches the members, if not at their addresses in the cluster.
     package var outsideHosts: [String]?
     private let issuer: Issuer
@@ -84,6 +86,7 @@ package struct ClusterFiles {
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")
         if role == .member {
+            if isolates { lines.append("    isolate: true") }
             lines.append("    store-options:")
             lines += storeOptions.map { "      \($0.key): \(quoted($0.value))" }
         }

@@ -53,6 +53,9 @@ package struct ClusterInitVerb: Verb {
     @Flag(help: "Leave the machines' firewall off, so that every port is open to the outside.")
     package var noFirewall = false
 
+    @Flag(help: "Let networks separate containers from the start; see 'martlet isolation'.")
+    package var isolate = false
+
     @Flag(help: "Do not install the credentials as ~/.config/martlet/config.")
     package var noInstall = false
 
@@ -60,7 +63,8 @@ package struct ClusterInitVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let files = try prepare()
+        var files = try prepare()
+        files.isolates = isolate
         if let error = session.daemonParsers.errors(in: files.storeOptions).first {
             throw .usage(error.message)
         }

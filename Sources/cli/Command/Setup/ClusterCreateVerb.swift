@@ -194,6 +194,7 @@ package struct ClusterCreateVerb: Verb {
         (files.range, files.outsideHosts) = (
             founding.layout?.range?.description, founding.machines.outsideHosts
         )
+        files.isolates = true
         files.removeRemains(in: path)
         try files.write(into: path)
         return try OperatorFolder(path)

@@ -3,11 +3,13 @@ import DNS
 import DiscoveryConfig
 import EventLoop
 import NetworkModel
+import UnitFiles
 
 /// A container that has sent a query, as the image's OCI hook has described it.
 struct ContainerClient {
     let host: String
     let namespace: String
+    let networks: UnitNetworks
     /// aardvark-dns on each of its networks that has it, which knows the containers of that network.
     let nameServers: [SocketAddress]
 
@@ -19,9 +21,10 @@ struct ContainerClient {
             return nil
         }
         let lines = NetworkFiles.lines(at: "\(ContainerNetwork.containersFolder)/\(host)")
-        guard let unit = lines.first else { return nil }
-        (self.host, namespace) = (host, ServiceID.namespace(of: unit))
-        nameServers = lines.dropFirst().compactMap {
+        guard let container = LocalContainer(lines: lines) else { return nil }
+        (self.host, namespace) = (host, ServiceID.namespace(of: container.unit))
+        networks = container.networks
+        nameServers = container.nameServers.compactMap {
             SocketAddress(literal: $0, port: DNSOptions.port)
         }
     }

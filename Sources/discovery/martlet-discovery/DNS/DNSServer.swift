@@ -1,11 +1,14 @@
 import Base
+import Catalog
 import Client
 import DNS
 import Daemon
 import DiscoveryConfig
 import EventLoop
 import Names
+import NetworkModel
 import Prometheus
+import UnitFiles
 
 /// The DNS server. It answers for the cluster's domains from the catalog and the SkyDNS records,
 /// and forwards other queries upstream.
@@ -248,6 +251,7 @@ final class DNSServer {
     private func outcome(of request: Request) -> NameResolver.Outcome {
         var names = request.view.restrict(resolver)
         names.clientNamespace = request.container?.namespace
+        names.clientNetworks = request.container?.networks.names ?? []
         names.skyReadings = request.skyReadings
         if let client = request.container?.host,
             let service = names.lostService(request.question, from: client, in: feed.catalog)
@@ -300,6 +304,10 @@ final class DNSServer {
 
     /// `then` gets nil if there is no answer.
     private func forward(_ question: Question, _ request: Request, then: @escaping Forwarder.Then) {
+        // As in Docker, names are no way out of an internal network.
+        if request.container?.networks.isInternal == true, feed.catalog.plan.isIsolated {
+            return then(nil)
+        }
         forwarded += 1
         guard !request.view.isBusy else {
             forwardFailures += 1

@@ -11,6 +11,7 @@ final class NetworkFiles {
     private var stamps: [String: FileStamp] = [:]
     private var isSaved = false
     private var isFailing = false
+    private var savedFirewall: Firewall??
 
     private static let joinSettings = "/etc/martlet/provision.conf"
     private static let watched = [
@@ -49,8 +50,13 @@ final class NetworkFiles {
         let subnet = { NetworkFiles.lines(at: $0).first.flatMap { AddressRange($0) } }
         network.subnetInUse = subnet(ContainerNetwork.subnetFile)
         network.lastSubnet = subnet(ContainerNetwork.lastSubnetFile)
+        network.containers = ContainerGate.hasHook ? [] : nil
+        network.wasIsolated = ContainerGate.wasIsolated
         save(network.records)
     }
+
+    /// Two changes within one tick of the clock leave a folder with the same stamp.
+    func expectContainer() { stamps[ContainerNetwork.containersFolder] = nil }
 
     var hasChanges: Bool { NetworkFiles.watched.contains { FileStamp(of: $0) != stamps[$0] } }
 
@@ -58,8 +64,10 @@ final class NetworkFiles {
     func refresh(_ network: inout HostNetwork, onContainers: () -> Void) {
         isSaved = false
         guard hasChanges else { return }
+        let described = stamps[ContainerNetwork.containersFolder]
         for path in NetworkFiles.watched { stamps[path] = FileStamp(of: path) }
         onContainers()
+        if described != stamps[ContainerNetwork.containersFolder] { readContainers(&network) }
         if let local = NetworkFiles.records(at: ContainerNetwork.localInstancesFile) {
             network.records.setLocalInstances(local)
         }
@@ -69,6 +77,35 @@ final class NetworkFiles {
             NetworkFiles.lines(at: "\(folder)/\(unit)").compactMap { try? PortRange($0) }
                 .map { (unit, $0) }
         }
+    }
+
+    private func readContainers(_ network: inout HostNetwork) {
+        let folder = ContainerNetwork.containersFolder
+        guard network.containers != nil, let names = try? SmallFile.names(in: folder) else {
+            return
+        }
+        network.containers = names.sorted().compactMap {
+            LocalContainer(lines: NetworkFiles.lines(at: "\(folder)/\($0)"))
+        }
+    }
+
+    /// A failure leaves the earlier rules to the next boot.
+    func save(_ firewall: Firewall?) {
+        guard savedFirewall != .some(firewall) else { return }
+        let path = ContainerNetwork.firewallFile
+        let bytes = firewall.map { Array($0.table.commands(replacing: nil).utf8) }
+        do {
+            if (try? SmallFile.read(path, limit: NetworkLimits.savedBytes)) != bytes {
+                if let bytes {
+                    try SmallFile.replace(path, bytes)
+                } else {
+                    try SmallFile.remove(path)
+                }
+            }
+        } catch {
+            log.warning("cannot save the firewall's rules for the next boot: \(error)")
+        }
+        savedFirewall = .some(firewall)
     }
 
     func save(_ records: NetworkRecords) {
@@ -98,7 +135,10 @@ final class NetworkFiles {
     }
 
     func removeRecords() {
-        for path in [ContainerNetwork.recordsFile, ContainerNetwork.markerFile] {
+        for path in [
+            ContainerNetwork.recordsFile, ContainerNetwork.markerFile,
+            ContainerNetwork.firewallFile,
+        ] {
             try? SmallFile.remove(path)
         }
     }

@@ -11,6 +11,9 @@ final class NetworkKernel {
     /// What the kernel has been given.
     private(set) var tunnel: WireGuardLink?
     private(set) var firewall: Firewall?
+    private(set) var isolates = false
+    /// The rules note what isolation would refuse, and there is a container to note it of.
+    private(set) var notesCrossings = false
     private(set) var publicKey = ""
     var needsLinks = true
     var needsPublishedPorts = true
@@ -18,20 +21,22 @@ final class NetworkKernel {
 
     /// A nil value stands for a table that is known to be absent.
     private var tables: [String: RuleTable?] = [:]
+    private var hasLinks = false
     private var privateKey = ""
     private let flows: DatagramFlows
     /// Not the daemon's: nothing else may run while a change is half applied.
     private let loop = Loop()
 
-    private static let inputFile = "/run/martlet-container-network/input"
+    private static let inputFile = ContainerNetwork.runtimeFolder + "/input"
     private static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
     private static let timeout = Instant.Span.seconds(20)
 
-    init(on loop: Loop, _ log: Log) {
+    init(on loop: Loop, _ settings: NetworkSettings, _ log: Log) {
         flows = DatagramFlows(on: loop, log)
         let listed = (try? run(["nft", "list", "tables"])) ?? ""
-        hasEarlierRules = [ContainerNetwork.servicesTable, ContainerNetwork.firewallTable]
-            .contains { listed.contains($0) }
+        // A firewall alone may be the one from the boot.
+        hasEarlierRules = listed.contains(
+            settings.wantsNetwork ? ContainerNetwork.servicesTable : ContainerNetwork.firewallTable)
     }
 
     /// Returns the first failure. One of the network does not keep the firewall down.
@@ -42,6 +47,11 @@ final class NetworkKernel {
             try network.settings.wantsNetwork ? connect(&network) : disconnect(&network)
         } catch {
             (failure, needsLinks) = ("cannot set up the container network: \(error)", true)
+        }
+        do {
+            try isolate(network)
+        } catch {
+            failure = failure ?? "cannot set up the isolation of containers: \(error)"
         }
         guard !holdsFirewall else { return failure }
         do {
@@ -73,6 +83,21 @@ final class NetworkKernel {
         ])
     }
 
+    func crossings() -> Crossings? {
+        (try? Crossings.listing.map { try run(["nft", "--json", $0]) }).map(Crossings.init(listed:))
+    }
+
+    private func isolate(_ network: HostNetwork) throws {
+        // Without the list of links, every container would seem to have ended.
+        guard hasLinks else { return }
+        let wanted = network.isolation
+        try set(ContainerNetwork.isolationTable, wanted?.routedTable)
+        try set(ContainerNetwork.bridgeTable, wanted?.bridgeTable)
+        isolates = wanted?.isOn == true
+        notesCrossings = !isolates && wanted?.links.isEmpty == false
+        try ContainerGate.admit(wanted)
+    }
+
     private func readFacts(_ network: inout HostNetwork) throws {
         guard needsLinks else { return }
         guard network.facts.read(links: try run(["ip", "-json", "address"])) else {
@@ -81,7 +106,7 @@ final class NetworkKernel {
         let routes = try SmallFile.read("/proc/self/net/route", limit: NetworkLimits.savedBytes)
         network.facts.read(routes: String(decoding: routes, as: UTF8.self))
         network.findSources(ThisMachine.source(towards:))
-        needsLinks = false
+        (needsLinks, hasLinks) = (false, true)
     }
 
     // MARK: The container network

@@ -23,12 +23,16 @@ final class NetworkService: Service {
     private var unread = Set(NetworkRecords.prefixes)
     private var timer: Timer?
     private var pending: Timer?
+    private var batches = ChangeBatches()
+    private var gate: ContainerGate?
     private var pinger: Pinger?
     private var counts = ConnectionCounts()
     private let changes = KernelChanges()
     private var hasKernelChanged = false
     private var nextCount = 1
     private var ticks = 0
+    /// Since the crossings were last read, a container has run that may have added to them.
+    private var hadContainers = false
     private var isReady = false
     private(set) var healthFailure: String?
 
@@ -41,6 +45,8 @@ final class NetworkService: Service {
     /// At every so many intervals it reads how many connections have failed, and less often while there
     /// are no new ones.
     private static let counting = (busy: 5, idle: 15)
+    /// At every so many intervals it reads what isolation would refuse.
+    private static let noting = 10
 
     init(_ options: Options, _ context: DaemonContext) throws {
         self.context = context
@@ -48,11 +54,15 @@ final class NetworkService: Service {
         settings.isMember = NetworkFiles.isMember(options.host.machine, options.store)
         network = HostNetwork(machine: options.host.machine, settings)
         files = NetworkFiles(context.log)
-        kernel = NetworkKernel(on: context.loop, context.log)
+        kernel = NetworkKernel(on: context.loop, settings, context.log)
         files.load(into: &network)
         pending = Timer(on: context.loop) { [weak self] _ in self?.reconcile() }
         timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }
         timer?.start(every: NetworkService.interval)
+        gate = try ContainerGate(on: context.loop) { [weak self] in
+            self?.files.expectContainer()
+            self?.schedule(isUrgent: true)
+        }
         // martlet-provision restarts this daemon when the machine has joined.
         if !NetworkFiles.isJoining { try follow(options.store) }
         reconcile()
@@ -73,13 +83,20 @@ final class NetworkService: Service {
     }
 
     private func receive(_ notice: Replica.Notice, under prefix: [UInt8]) {
+        let peers = network.records.plan.peers
         if case .whole(let pairs, _) = notice {
+            if prefix == SystemKeys.networkPlan { network.wasIsolated = false }
             unread.remove(prefix)
             network.records.keep(only: Set(pairs.map(\.key)), under: prefix)
         }
         notice.replay(reset: {}, apply: { network.records.apply($0.key, $1) })
-        if prefix == SystemKeys.networkPlan { kernel.needsLinks = true }
-        if pending?.isActive == false { pending?.start(after: .milliseconds(0)) }
+        if network.records.plan.peers != peers { kernel.needsLinks = true }
+        schedule(isUrgent: network.records.hasWithdrawal || !isReady)
+    }
+
+    private func schedule(isUrgent: Bool) {
+        guard isUrgent || pending?.isActive == false else { return }
+        pending?.start(after: batches.delay(isUrgent: isUrgent, at: Loop.clock))
     }
 
     private func tick() {
@@ -89,11 +106,21 @@ final class NetworkService: Service {
         let news = [
             probe(), network.records.review(), files.hasChanges,
             isDue && kernel.inspect(&network), ticks <= NetworkService.startupWait,
-            healthFailure != nil,
+            healthFailure != nil, readCrossings(),
         ]
         if news.contains(true) { reconcile() }
         files.save(network.records)
         publisher?.retry()
+    }
+
+    /// True if they have changed.
+    private func readCrossings() -> Bool {
+        guard ticks % NetworkService.noting == 0, kernel.notesCrossings || hadContainers else {
+            return false
+        }
+        hadContainers = kernel.notesCrossings
+        guard let crossings = kernel.crossings() else { return false }
+        return exchange(&network.crossings, with: crossings) != crossings
     }
 
     private func isInspectionDue() -> Bool {
@@ -130,6 +157,9 @@ final class NetworkService: Service {
     }
 
     private func reconcile() {
+        pending?.stop()
+        let began = Loop.clock
+        defer { batches.applied(from: began, to: Loop.clock) }
         files.refresh(&network) { (kernel.needsPublishedPorts, kernel.needsLinks) = (true, true) }
         let waitsForStore =
             publisher != nil && ticks < NetworkService.startupWait && !network.settings.isOff
@@ -139,10 +169,14 @@ final class NetworkService: Service {
         // A first firewall would shut out the other machines until the plan lists them.
         let holdsFirewall = waitsForStore && !network.isInPlan
         report(kernel.apply(&network, holdsFirewall: holdsFirewall) ?? network.obstacle)
+        network.records.hasWithdrawal = false
+        if kernel.notesCrossings { hadContainers = true }
+        if !holdsFirewall, kernel.firewall == network.firewall { files.save(kernel.firewall) }
         if !hadTunnel { _ = probe() }
         publisher?.set(
             network.status(
-                publicKey: kernel.publicKey, firewall: kernel.firewall, failure: healthFailure)?
+                publicKey: kernel.publicKey, firewall: kernel.firewall, isolates: kernel.isolates,
+                failure: healthFailure)?
                 .encoded)
         // The scheduler starts after this, and should find the subnet. In a new cluster it allocates that.
         let isNewCluster = unread.isEmpty && network.records.plan.head == nil
@@ -191,6 +225,7 @@ final class NetworkService: Service {
         replicas = []
         timer.take()?.close()
         pending.take()?.close()
+        gate.take()?.close()
         publisher.take()?.close()
     }
 }

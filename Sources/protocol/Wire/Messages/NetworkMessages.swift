@@ -123,13 +123,18 @@ package struct ServiceRecord: WireMessage {
     package var declared: Bool
     /// The Route label of that unit.
     package var route: String
+    /// The networks of its units; none if that is only the default network of its namespace.
+    package var networks: [String]
 
     package init() { self.init(address: "") }
 
-    package init(address: String = "", declared: Bool = false, route: String = "") {
+    package init(
+        address: String = "", declared: Bool = false, route: String = "", networks: [String] = []
+    ) {
         self.address = address
         self.declared = declared
         self.route = route
+        self.networks = networks
     }
 }
 
@@ -154,12 +159,161 @@ extension ServiceRecord: @unsafe Packed {
         address = unsafe String(unpacking: raw.address)
         declared = unsafe raw.declared != 0
         route = unsafe String(unpacking: raw.route)
+        networks = unsafe Array(unpacking: raw.networks, raw.n_networks)
     }
 
     package func pack(into raw: inout Martlet__Network__ServiceRecord, _ arena: MessageArena) {
         unsafe raw.address = arena.copy(address)
         unsafe raw.declared = declared ? 1 : 0
         unsafe raw.route = arena.copy(route)
+        unsafe raw.n_networks = networks.count
+        unsafe raw.networks = arena.copy(networks)
+    }
+}
+
+/// A container without a fixed address. The others are known from their services' instances.
+package struct ContainerNetworks: WireMessage {
+    package var address: String
+    package var unit: String
+    package var networks: [String]
+
+    package init() { self.init(address: "") }
+
+    package init(address: String = "", unit: String = "", networks: [String] = []) {
+        self.address = address
+        self.unit = unit
+        self.networks = networks
+    }
+}
+
+extension ContainerNetworks {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ContainerNetworks: @unsafe Packed {
+    package static var name: StaticString { "ContainerNetworks" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__ContainerNetworks>) {
+        unsafe martlet__network__container_networks__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Network__ContainerNetworks) {
+        self.init()
+        address = unsafe String(unpacking: raw.address)
+        unit = unsafe String(unpacking: raw.unit)
+        networks = unsafe Array(unpacking: raw.networks, raw.n_networks)
+    }
+
+    package func pack(into raw: inout Martlet__Network__ContainerNetworks, _ arena: MessageArena) {
+        unsafe raw.address = arena.copy(address)
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.n_networks = networks.count
+        unsafe raw.networks = arena.copy(networks)
+    }
+}
+
+/// What decides whether a container on another machine may connect to this one.
+package struct HostExposure: WireMessage {
+    /// All of the machine's own addresses.
+    package var addresses: [String]
+    /// What every container may reach at them, such as "443/tcp" or "6000-6010/udp".
+    package var publicPorts: [String]
+    package var containers: [ContainerNetworks]
+
+    package init() { self.init(addresses: []) }
+
+    package init(
+        addresses: [String] = [], publicPorts: [String] = [], containers: [ContainerNetworks] = []
+    ) {
+        self.addresses = addresses
+        self.publicPorts = publicPorts
+        self.containers = containers
+    }
+}
+
+extension HostExposure {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension HostExposure: @unsafe Packed {
+    package static var name: StaticString { "HostExposure" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__HostExposure>) {
+        unsafe martlet__network__host_exposure__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Network__HostExposure) {
+        self.init()
+        addresses = unsafe Array(unpacking: raw.addresses, raw.n_addresses)
+        publicPorts = unsafe Array(unpacking: raw.public_ports, raw.n_public_ports)
+        containers = unsafe Array(unpacking: raw.containers, raw.n_containers)
+    }
+
+    package func pack(into raw: inout Martlet__Network__HostExposure, _ arena: MessageArena) {
+        unsafe raw.n_addresses = addresses.count
+        unsafe raw.addresses = arena.copy(addresses)
+        unsafe raw.n_public_ports = publicPorts.count
+        unsafe raw.public_ports = arena.copy(publicPorts)
+        unsafe raw.n_containers = containers.count
+        unsafe raw.containers = arena.copy(containers)
+    }
+}
+
+/// A connection that isolation would refuse if it were on.
+package struct CrossingConnection: WireMessage {
+    /// The client's unit.
+    package var client: String
+    /// A service, a unit, a machine or an address; human-readable.
+    package var target: String
+    /// Such as "6379/tcp"; empty if it is not known.
+    package var port: String
+
+    package init() { self.init(client: "") }
+
+    package init(client: String = "", target: String = "", port: String = "") {
+        self.client = client
+        self.target = target
+        self.port = port
+    }
+}
+
+extension CrossingConnection {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension CrossingConnection: @unsafe Packed {
+    package static var name: StaticString { "CrossingConnection" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Network__CrossingConnection>) {
+        unsafe martlet__network__crossing_connection__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Network__CrossingConnection) {
+        self.init()
+        client = unsafe String(unpacking: raw.client)
+        target = unsafe String(unpacking: raw.target)
+        port = unsafe String(unpacking: raw.port)
+    }
+
+    package func pack(into raw: inout Martlet__Network__CrossingConnection, _ arena: MessageArena) {
+        unsafe raw.client = arena.copy(client)
+        unsafe raw.target = arena.copy(target)
+        unsafe raw.port = arena.copy(port)
     }
 }
 
@@ -239,6 +393,14 @@ package struct NetworkStatus: WireMessage {
     package var openPorts: [OpenPort]
     /// The source addresses of its routes to the other machines.
     package var sources: [String]
+    /// Absent without the container network, and from earlier releases.
+    package var exposure: HostExposure?
+    /// It learns of each container before that starts, as the image does, and so can isolate them.
+    package var canIsolate: Bool
+    /// The kernel has the rules that isolate its containers.
+    package var isolates: Bool
+    /// What its containers have tried in the last seven days, since its daemon started.
+    package var crossings: [CrossingConnection]
 
     package init() { self.init(wantsNetwork: false) }
 
@@ -253,7 +415,11 @@ package struct NetworkStatus: WireMessage {
         dropsLargePackets: [String] = [],
         hasFirewall: Bool = false,
         openPorts: [OpenPort] = [],
-        sources: [String] = []
+        sources: [String] = [],
+        exposure: HostExposure? = nil,
+        canIsolate: Bool = false,
+        isolates: Bool = false,
+        crossings: [CrossingConnection] = []
     ) {
         self.wantsNetwork = wantsNetwork
         self.range = range
@@ -266,6 +432,10 @@ package struct NetworkStatus: WireMessage {
         self.hasFirewall = hasFirewall
         self.openPorts = openPorts
         self.sources = sources
+        self.exposure = exposure
+        self.canIsolate = canIsolate
+        self.isolates = isolates
+        self.crossings = crossings
     }
 }
 
@@ -299,6 +469,10 @@ extension NetworkStatus: @unsafe Packed {
         hasFirewall = unsafe raw.has_firewall != 0
         openPorts = unsafe Array(unpacking: raw.open_ports, raw.n_open_ports)
         sources = unsafe Array(unpacking: raw.sources, raw.n_sources)
+        exposure = unsafe HostExposure?(unpacking: raw.exposure)
+        canIsolate = unsafe raw.can_isolate != 0
+        isolates = unsafe raw.isolates != 0
+        crossings = unsafe Array(unpacking: raw.crossings, raw.n_crossings)
     }
 
     package func pack(into raw: inout Martlet__Network__NetworkStatus, _ arena: MessageArena) {
@@ -317,6 +491,11 @@ extension NetworkStatus: @unsafe Packed {
         unsafe raw.open_ports = arena.copy(openPorts)
         unsafe raw.n_sources = sources.count
         unsafe raw.sources = arena.copy(sources)
+        unsafe raw.exposure = arena.copy(exposure)
+        unsafe raw.can_isolate = canIsolate ? 1 : 0
+        unsafe raw.isolates = isolates ? 1 : 0
+        unsafe raw.n_crossings = crossings.count
+        unsafe raw.crossings = arena.copy(crossings)
     }
 }
 

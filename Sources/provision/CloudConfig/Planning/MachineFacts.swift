@@ -62,6 +62,8 @@ package enum Paths {
     /// Lasts until the next boot.
     package static let runtimeRecords = "/run/martlet-cloud-config"
     package static let joinSettings = "/etc/martlet/provision.conf"
+    /// It is not in `joinSettings`, where earlier releases would refuse it.
+    package static let foundsIsolated = "/etc/martlet/isolate-at-founding"
     package static let clusterSettings = "/etc/martlet/cluster.conf"
     /// Exists on a member that has joined as a worker. It is empty once the promotion has finished.
     package static let promotion = records + "/promotion"

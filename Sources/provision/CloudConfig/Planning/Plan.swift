@@ -55,7 +55,8 @@ package struct Plan: Equatable, Sendable {
             return entry
         }
         package var isJoinSetting: Bool {
-            [Paths.joinSettings, Paths.caCertificate, Paths.caKey].contains(path)
+            [Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.foundsIsolated].contains(
+                path)
         }
 
         private func isBelow(_ directories: String...) -> Bool {
@@ -188,6 +189,8 @@ package struct Plan: Equatable, Sendable {
                 Entry(path: Paths.caCertificate, content: .file($0.bytes, mode: 0o644))
             },
             cluster.caKey.map { Entry(path: Paths.caKey, content: .file($0.bytes, mode: 0o600)) },
+            cluster.isolates
+                ? Entry(path: Paths.foundsIsolated, content: .file([], mode: 0o644)) : nil,
             Entry(path: Paths.joinSettings, content: .file(settings, mode: 0o600)),
         ].compactMap { $0 }
     }

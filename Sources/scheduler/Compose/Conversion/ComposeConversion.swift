@@ -144,31 +144,19 @@ struct ConversionContext {
         for (name, network) in try project.root.entries("networks") where used.contains(name) {
             try check(network)
         }
-        if used.count > 1, let networks = project.root["networks"] {
-            messages.warn(
-                "networks do not separate services: all containers reach each other",
-                at: networks.place)
-        }
     }
 
     private func check(_ network: Node) throws {
         let options = ["driver_opts", "enable_ipv4", "enable_ipv6", "ipam", "labels"]
         try network.allow(options + ["name", "external", "driver", "attachable", "internal"])
-        if try network.isExternal() {
-            messages.warn(
-                "the external network '\(network.key)' has no effect: a service of another project "
-                    + "is reached as SERVICE.PROJECT",
-                at: network.place)
-        }
         var ignored = options.compactMap { network[$0] }
         if let driver = network["driver"], !["bridge", "overlay"].contains(try driver.text()) {
             ignored.append(driver)
         }
-        if try network.flag("internal"), let flag = network["internal"] { ignored.append(flag) }
         for option in ignored {
             messages.warn(
-                "'\(option.key)' of the network '\(network.key)' has no effect: all services are "
-                    + "on the cluster's network",
+                "'\(option.key)' of the network '\(network.key)' has no effect: the cluster "
+                    + "assigns addresses, and connects the machines",
                 at: option.place)
         }
     }

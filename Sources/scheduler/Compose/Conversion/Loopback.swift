@@ -37,7 +37,7 @@ extension ServiceConverter {
         for value in values where ServiceConverter.namesClusterPort(value.scalar ?? "") {
             note(
                 "port 4001 of the loopback is the container's own; the cluster's etcd API is at "
-                    + "127.0.0.11:4001", value)
+                    + "127.0.0.11:4001, with 'cluster_apis: true' in 'x-martlet'", value)
         }
     }
 

@@ -136,6 +136,7 @@ extension ServiceConverter {
                 ignored, of: network,
                 "the cluster assigns addresses, and others reach the service by its name")
         }
+        try convertMembership()
         try reportUsesOfFixedAddresses()
         guard service.joined["network_mode"] == nil else {
             return ignore(
@@ -191,7 +192,7 @@ extension ServiceConverter {
             } else if !hasOwnNetwork {
                 add("Container", "Network", mode, value)
             } else if !["", "bridge", "default"].contains(mode) {
-                ignore([key], of: node, "all services are on the cluster's network")
+                ignore([key], of: node, "it is in the project's default network")
             }
         }
         guard networkMode == "host", let mode = node["network_mode"] else { return }

@@ -46,6 +46,7 @@ struct ContainerFiles {
         let isTaken = { (port: UInt16) in FileStamp(of: "\(ports)/\(port)") != nil }
         let (spec, address) = (UnitSpec(file, of: unit), try addresses.assign(to: unit, file))
         try addresses.open(spec.publicPorts, of: name)
+        try addresses.join(spec.networks, name)
         guard
             let hostPorts = HostPorts(
                 file, of: unit, address: address, current: current, isTaken: isTaken)

@@ -2,13 +2,17 @@ import Daemon
 import NetworkModel
 import UnitFiles
 
-/// Keeps the fixed addresses of this machine's units, and tells the firewall their public ports.
+/// Keeps the fixed addresses of this machine's units, and tells the network's daemon their public ports
+/// and their networks.
 struct UnitAddresses {
     /// A file for each unit holds the number of its address in the subnet. It survives a reboot.
     private let numbers: String
     /// An environment file for each unit, which the other units of its Pod can read too.
     private let variables: String
     private let publicPorts: String
+    private let networks: String
+    /// The text of `ReleasedAddresses`.
+    private let released: String
     /// A file for each unit holds the subnet that the machine had when the unit was installed.
     private let subnets: String
 
@@ -16,6 +20,8 @@ struct UnitAddresses {
         numbers = options.data + "/.addresses"
         variables = runtimeDirectory + "/addresses"
         publicPorts = runtimeDirectory + "/public"
+        networks = runtimeDirectory + "/networks"
+        released = options.data + "/.released-addresses"
         subnets = runtimeDirectory + "/subnets"
     }
 
@@ -59,13 +65,27 @@ struct UnitAddresses {
         try write(ports.map(\.description), of: unit, in: publicPorts)
     }
 
+    func join(_ named: UnitNetworks?, _ unit: String) throws(SmallFile.Fault) {
+        try write(named?.lines ?? [], of: unit, in: networks)
+    }
+
     func remove(_ unit: String) throws(SmallFile.Fault) {
         try release(unit)
-        for folder in [publicPorts, subnets] { try write([], of: unit, in: folder) }
+        for folder in [publicPorts, networks, subnets] { try write([], of: unit, in: folder) }
     }
 
     private func release(_ unit: String) throws(SmallFile.Fault) {
+        if let number = number(of: unit) {
+            var history = self.history
+            history.add(number, of: unit)
+            // A full disk must not keep a unit from being removed.
+            try? SmallFile.replace(released, Array(history.text.utf8))
+        }
         for folder in [numbers, variables] { try write([], of: unit, in: folder) }
+    }
+
+    private var history: ReleasedAddresses {
+        ReleasedAddresses(UnitInstaller.text(at: released) ?? "")
     }
 
     private func number(of unit: String) -> UInt32? {
@@ -78,7 +98,7 @@ struct UnitAddresses {
         let (all, taken) = (
             NetworkLimits.fixedHosts, try SmallFile.names(in: numbers).compactMap(number)
         )
-        guard let free = UnitAddress.number(of: unit, among: all, taken: Set(taken)) else {
+        guard let free = history.number(for: unit, among: all, taken: Set(taken)) else {
             throw QuadletGenerator.Failure(
                 description: "all \(all.count) container addresses of this machine are in use")
         }

@@ -1,0 +1,43 @@
+import Daemon
+import EventLoop
+import Glibc
+import HostNetwork
+import NetworkModel
+
+/// Works with the image's OCI hook, which holds a container back until the rules know it.
+///
+/// The hook describes the container in a file, signals this process, and waits for its link to appear in
+/// the list of admitted ones. It waits only while `isolatedFile` exists, which outlasts this process.
+final class ContainerGate {
+    private var signals: Signals?
+
+    private static let hook = "/usr/lib/martlet/container-network"
+    private static let processFile = ContainerNetwork.runtimeFolder + "/pid"
+    private static let admittedFile = ContainerNetwork.runtimeFolder + "/admitted"
+    private static let isolatedFile = ContainerNetwork.isolatedFile
+
+    static var hasHook: Bool { FileStamp(of: hook) != nil }
+    static var wasIsolated: Bool { FileStamp(of: isolatedFile) != nil }
+
+    init(on loop: Loop, onContainer: @escaping () -> Void) throws {
+        signals = try Signals(on: loop, SIGUSR1, onContainer)
+        // Without this file, the next tick finds the container.
+        try? SmallFile.replace(ContainerGate.processFile, Array("\(getpid())\n".utf8))
+    }
+
+    /// Call it once the kernel has these rules, or has none.
+    static func admit(_ isolation: Isolation?) throws {
+        guard let isolation, isolation.isOn else {
+            if wasIsolated { try SmallFile.remove(isolatedFile) }
+            return
+        }
+        let list = isolation.links.map { " \($0)" }.joined() + "\n"
+        try SmallFile.replace(admittedFile, Array(list.utf8))
+        if !wasIsolated { try SmallFile.replace(isolatedFile, []) }
+    }
+
+    func close() {
+        try? SmallFile.remove(ContainerGate.processFile)
+        signals.take()?.close()
+    }
+}
