@@ -67,19 +67,14 @@ def measure_throughput() -> None:
 
 
 def grow(machines: int) -> None:
-    """The network's daemons pause meanwhile: each runs nft(8) for each new instance, and all share one host."""
     names = [f"n{number}" for number in range(1, machines + 1)]
     config = (FOLDER / "cluster" / "worker.yaml").read_text()
     for name in names[3:]:
         add(name, config)
     until("all have tunnels", lambda: len(sh("n1", "wg show martlet0 peers").split()) == machines - 1, PATIENCE)
     files = [save(f"idle{number}@.service", IDLE) for number in range(machines)]
-    for name in names:
-        sh(name, f"systemctl stop {DAEMON}")
     for first in range(0, machines, 4):
         martlet("unit", "start", *files[first : first + 4], "--timeout", f"{PATIENCE}s")
-    for name in names:
-        sh(name, f"systemctl start {DAEMON}")
     until("it is healthy", lambda: problem_kinds() == set(), PATIENCE, pause=5)
 
 
@@ -118,7 +113,7 @@ def measure_latency(workers: list[str]) -> None:
 def main(machines: int) -> None:
     workers = [f"n{number}" for number in range(machines, 3, -1)][:8]
     try:
-        cluster(3, settings=application.SETTINGS)
+        cluster(3, settings=application.SETTINGS, isolate=True)
         measure_throughput()
         grow(machines)
         measure_idle_cost(workers)

@@ -1,6 +1,6 @@
 """Times a large cluster on the rig: joining, starting ten units for each machine, and an OS rollout under load.
 
-usage: scale_figures.py MACHINES
+usage: scale_figures.py MACHINES [--start-only]
 
 The rollout of all machines goes from version 1 to 2. Eight machines then return to version 1 with `--parallel 1`, which
 is the same work for each: it fetches a delta, installs it, is drained and reboots.
@@ -15,8 +15,9 @@ import sys
 import time
 
 from image_nodes import add, rig, until
+from network_figures import measure_latency
 from nodes import rig_folder
-from releases import FOLDER, MARTLET, bundle, cluster, command, delta, martlet, query
+from releases import FOLDER, MARTLET, bundle, cluster, command, delta, martlet, query, sh
 from web_traffic import conditions, requests_from, start_service
 
 MEMBERS = 3
@@ -78,11 +79,13 @@ def await_machines(count: int) -> None:
     until(f"{count} machines have reported their version", have_reported, PATIENCE)
 
 
-def join(names: list[str]) -> float:
+def join(names: list[str], has_network: bool) -> float:
     """Returns the time from the creation of the first worker until the last has reported its version."""
-    # One host cannot update the rules of so many machines while all units start; see network_figures.py.
-    cluster(MEMBERS, settings=["network: false", "firewall: false"])
-    config = (FOLDER / "cluster" / "worker.yaml").read_text().replace("  network: true\n  firewall: true\n", "")
+    shutil.rmtree(FOLDER / "cluster", ignore_errors=True)
+    cluster(MEMBERS, settings=[] if has_network else ["network: false", "firewall: false"], isolate=has_network)
+    config = (FOLDER / "cluster" / "worker.yaml").read_text()
+    if not has_network:
+        config = config.replace("  network: true\n  firewall: true\n", "")
     began = time.monotonic()
     for count, name in enumerate(names[MEMBERS:], MEMBERS + 1):
         add(name, config)
@@ -93,13 +96,17 @@ def join(names: list[str]) -> float:
     add(CLIENT, config)
     await_machines(len(names) + 1)
     martlet("machine", "cordon", CLIENT)
+    if has_network:
+        until("all have tunnels", lambda: len(sh("n1", "wg show martlet0 peers").split()) == len(names), PATIENCE)
+        martlet("isolation", "on", "--timeout", f"{PATIENCE}s")
     return seconds
 
 
 def start_units(count: int) -> float:
-    """`unit start` returns when every instance is active."""
+    """`unit start` returns when every instance is active. Every machine has to learn of each."""
     path = FOLDER / "idle@.service"
-    path.write_text(f"[Service]\nExecStart=/bin/sleep infinity\n[X-Martlet]\nCount={count}\n")
+    service = "[X-Service]\nPort=auto\nCheck=none\nDrain=0"
+    path.write_text(f"[Service]\nExecStart=/bin/sleep infinity\n{service}\n[X-Martlet]\nCount={count}\n")
     began = time.monotonic()
     martlet("unit", "start", path, "--timeout", f"{PATIENCE}s")
     return time.monotonic() - began
@@ -153,11 +160,23 @@ def roll_out(old: str, new: str, names: list[str], *options: str) -> Rollout:
     return Rollout(seconds, waves, traffic["requests"], traffic["failures"])
 
 
-def measure(machines: int) -> None:
+def measure_start(names: list[str], has_network: bool) -> float:
+    units = len(names) * UNITS_PER_MACHINE
+    title = "with the network and isolation" if has_network else "without the network"
+    print(f"{title}: {len(names) - MEMBERS} workers joined in {join(names, has_network):.0f} s", flush=True)
+    seconds = start_units(units)
+    print(f"{title}: {units} units started in {seconds:.1f} s", flush=True)
+    return seconds
+
+
+def measure(machines: int, has_rollouts: bool) -> None:
     names = [f"n{number}" for number in range(1, machines + 1)]
-    units = machines * UNITS_PER_MACHINE
-    print(f"{machines - MEMBERS} workers joined in {join(names):.0f} s", flush=True)
-    print(f"{units} units started in {start_units(units):.0f} s", flush=True)
+    without = measure_start(names, has_network=False)
+    rig("down")
+    print(f"the start takes {measure_start(names, has_network=True) / without:.2f} of the time without", flush=True)
+    measure_latency(names[MEMBERS:][::-1])
+    if not has_rollouts:
+        return
     start_web(names)
     whole = roll_out("1", "2", names)
     print(f"OS rollout of {machines} machines: {whole}", flush=True)
@@ -168,17 +187,18 @@ def measure(machines: int) -> None:
     print(f"the default takes {whole.seconds / serial:.2f} of that time", flush=True)
 
 
-def main(machines: int) -> None:
+def main(machines: int, has_rollouts: bool) -> None:
     # A rig that an interrupted run has left would count against the free space.
     rig("down")
-    progress("building the images and their deltas")
-    require_space(machines + 1)
+    if has_rollouts:
+        progress("building the images and their deltas")
+        require_space(machines + 1)
     try:
-        measure(machines)
+        measure(machines, has_rollouts)
     finally:
         progress("taking the rig down")
         rig("down")
 
 
 if __name__ == "__main__":
-    main(int(sys.argv[1]))
+    main(int(sys.argv[1]), "--start-only" not in sys.argv)
