@@ -30,7 +30,8 @@ def martlet(*words):
 
 def main():
     folder = FOLDER / "cluster"
-    subprocess.check_output([MARTLET, "cluster", "init", folder, "--member=n1=10.99.0.1", "--no-install"])
+    init = [MARTLET, "cluster", "init", folder, "--member=n1=10.99.0.1", "--no-install", "--isolate"]
+    subprocess.check_output(init)
     vm("up", "1", "--image", image(), "--config", folder / "member.yaml", "--memory", "768")
     vm("add", "n2", "--config", folder / "worker.yaml", "--memory", "768")
     for name in ("n1", "n2"):
@@ -44,6 +45,13 @@ def main():
     for name in ("n1", "n2"):
         assert vm("exec", name, "podman", "run", "--rm", "probe", "wget", "-qO-", "db/version") == b"rows"
     print("ok containers reach a service by name through the kernel's WireGuard", flush=True)
+    # The unit's name puts the container in the network `blog_default`.
+    unit = ["systemd-run", "--quiet", "--wait", "--pipe", "--unit=blog:probe"]
+    for name in ("n1", "n2"):
+        script = "wget -qO- db.default/version 2>&1 || :"
+        said = vm("exec", name, *unit, "podman", "run", "--rm", "probe", "sh", "-c", script)
+        assert b"Connection refused" in said, said
+    print("ok the image's kernel keeps another namespace's container out", flush=True)
     found = vm("outside", "nmap", "-n", "-Pn", "-p22,2385,2387", "--open", "10.99.0.2")
     assert found.count(b"/tcp open") == 1 and b"22/tcp" in found, found
     print("ok the worker's firewall leaves only SSH open", flush=True)
