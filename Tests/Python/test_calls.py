@@ -130,7 +130,7 @@ def test_the_store_decides_who_gets_one_and_tells(cluster):
         cluster.martlet("store", "put", "--base64", base64.b64encode(key).decode(),
                         base64.b64encode(value).decode(), "--user", "root:secret")
     refused = cluster.martlet("machine", "shell", "m1", "--user", "ann:secret", "--", "true", check=False)
-    assert refused.returncode == 1 and "may not write the cluster record" in refused.stderr, refused.stderr
+    assert refused.returncode == 1 and "may not run commands on the machines" in refused.stderr, refused.stderr
     # The store responds before it logs.
     until("who tried is told", lambda: "ann" in (log := cluster.log("martlet-store")) and "calls/shell/m1/" in log)
 

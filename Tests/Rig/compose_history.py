@@ -31,7 +31,7 @@ assert link.makefile("rb").read() == data
 
 ENVIRON = ("od", "-An", "-v", "-tx1", "/proc/self/environ")
 # podman itself would act on the last two.
-VALUES = {"LINES": "planted-one\r\n \"é\" \\ $HOME %n\n", "EMPTY": "", "a.b[0]": " planted-two "}
+VALUES = {"LINES": 'planted-one\r\n "é" \\ $HOME %n\n', "EMPTY": "", "a.b[0]": " planted-two "}
 VALUES |= {"CONTAINERS_CONF": "/planted-three", "TMPDIR": "/none"}
 
 
@@ -177,7 +177,9 @@ def test_checks_and_hooks_have_the_variables_and_a_reboot_needs_no_store():
     check = ["sh", "-c", '[ "${#PASSWORD}" = 9 ]']
     web = {"command": WAIT, "healthcheck": {"test": ["CMD", *check]}, "post_start": [{"command": check}]}
     web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}}
-    folder = create("vault", {"web": web | {"environment": {"PASSWORD": "planted-0"}}}, {"values": "PASSWORD=planted-1"})
+    folder = create(
+        "vault", {"web": web | {"environment": {"PASSWORD": "planted-0"}}}, {"values": "PASSWORD=planted-1"}
+    )
     compose(folder, "up")
     assert "Environment (PASSWORD)" in change(folder, environment={}, env_file="values").stdout
     assert "nothing to change" in compose(folder, "up").stdout

@@ -88,6 +88,7 @@ def test_another_namespace_or_a_host_port_is_refused():
     assert "host port 443" in martlet("unit", "submit", proxy, code=1).stderr
 
 
+@slow
 @needs(test_a_local_name_is_served_without_an_order)
 def test_a_limited_role_sees_its_projects_domain_and_cannot_take_another():
     martlet("store", "role", "add", "lab", "--units-of", "lab")

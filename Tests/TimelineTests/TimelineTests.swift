@@ -47,7 +47,8 @@ import Wire
         change("reports/shop:db.service/m1", UnitReport(active: "failed").encoded)
         (record.phase, record.cause) = (.rollingBack, "it crashes")
         change("projects/shop:", record.encoded)
-        (record.phase, record.services) = (.rolledBack, [ProjectService(name: "web")])
+        record.phase = .rolledBack
+        record.services = [ProjectService(name: "web", unit: "shop:web@.service")]
         change("projects/shop:", record.encoded)
         change("work/m1/shop:web@3.service", nil)
         for state in ["failed", "active"] {

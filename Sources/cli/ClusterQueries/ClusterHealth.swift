@@ -17,6 +17,8 @@ package struct ClusterHealth {
     package private(set) var gap: String?
     /// The gap is an error, and not a limit of the user's role.
     package private(set) var isUnreadable = false
+    /// The user's role causes the gap.
+    package private(set) var isRefused = false
 
     package var store: StoreReport { view.store ?? StoreReport([]) }
 
@@ -41,6 +43,9 @@ package struct ClusterHealth {
             view.unrestoredBackups = unrestored()
         }
         (problems, transitions) = view.assessment(at: Loop.wallClock)
+        guard let project = ProjectScope(session)?.project else { return }
+        problems = problems.filter { $0.concerns(project, in: view) }
+        transitions = transitions.filter { $0.concerns(project, in: view) }
     }
 
     private mutating func take(_ outcome: Result<ClusterReader.Snapshot, ClientFailure>) {
@@ -59,7 +64,7 @@ package struct ClusterHealth {
             gap =
                 "this user may \(isUsable ? "read only a part of" : "not read") the cluster's state; "
                 + "see 'martlet role grant ROLE read --cluster-state'"
-            isUnreadable = !isUsable
+            (isUnreadable, isRefused) = (!isUsable, true)
         case .failure(let failure):
             (gap, isUnreadable) = ("cannot read the cluster's state: \(failure.message)", true)
         }

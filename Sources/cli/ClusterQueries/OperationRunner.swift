@@ -3,6 +3,7 @@ internal import Client
 package import ClusterModel
 package import CommandBase
 internal import EventLoop
+internal import Tickets
 package import UserOperations
 
 /// Runs operations of the cluster layer for a command, and waits for them.
@@ -11,7 +12,10 @@ package struct OperationRunner {
 
     package init(_ session: CommandContext) { self.session = session }
 
-    var origin: Caller.Origin { .commandLine(session.variable("USER")) }
+    var origin: Caller.Origin {
+        session.variable(ProjectCall.callerVariable).map { .member(for: $0) }
+            ?? .commandLine(session.variable("USER"))
+    }
 
     package func caller() throws(CommandError) -> Caller {
         Caller(

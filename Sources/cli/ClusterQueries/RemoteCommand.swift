@@ -24,13 +24,17 @@ package final class RemoteCommand {
     private var detachment = DetachSequence()
     private var hasLeft = false
     private var unwritten: [MachineOutput] = []
+    /// What the command reads; nil for nothing. A terminal is always read.
+    var source: Int32?
+    /// It gets the standard output in place of ours, and returns false to end the command.
+    var sink: (([UInt8]) -> Bool)?
 
     package init(
         _ session: CommandContext, _ what: String, on machine: String, _ view: ClusterView,
         wantsTerminal: Bool
     ) throws(CommandError) {
         self.session = session
-        self.what = what
+        (self.what, source) = (what, session.terminal.input)
         self.machine = machine
         client = try session.client()
         address = try CommandError.mapping(view.agentAddress(of: machine))
@@ -106,7 +110,9 @@ package final class RemoteCommand {
 
     /// The reader may be slow. Our leases and connections must stay alive meanwhile.
     private func write(through blocking: BlockingCalls) {
-        let (terminal, parts) = (session.terminal, exchange(&unwritten, with: []))
+        let (terminal, all) = (session.terminal, exchange(&unwritten, with: []))
+        if let sink, !all.allSatisfy({ $0.output.isEmpty || sink($0.output) }) { hasLeft = true }
+        let parts = sink == nil ? all : all.map { MachineOutput(errors: $0.errors) }
         let failure = try? blocking.run { [out = terminal.out, err = terminal.err] () -> String? in
             for part in parts {
                 if !part.output.isEmpty, let reason = out.write(part.output) { return reason }
@@ -126,7 +132,11 @@ package final class RemoteCommand {
                 remoteCall?.call?.resize(window)
             }
         }
-        input = StandardInputReader(session.terminal.input, on: session.loop) { [weak self] in
+        guard let descriptor = hasTerminal ? session.terminal.input : source else {
+            remoteCall?.call?.end()
+            return
+        }
+        input = StandardInputReader(descriptor, on: session.loop) { [weak self] in
             self?.typed($0) ?? false
         }
         remoteCall?.call?.onRoom = { [weak self] in self?.input?.resume() }

@@ -9,7 +9,8 @@ extension CommandContext {
     {
         var known: [String: StoredUnitSpec] = [:]
         try scan(
-            RecordKind.units.prefix(of: ofAllNamespaces ? nil : namespace)!, "read the unit files"
+            RecordKind.units.prefixes(of: ofAllNamespaces ? nil : namespace)[0],
+            "read the unit files"
         ) { pair in
             let name = String(decoding: pair.key.dropFirst(SystemKeys.units.count), as: UTF8.self)
             known[name] = StoredUnitSpec(pair)

@@ -46,7 +46,7 @@ package enum Command {
             defer { session.close() }
             session.verbName = type(of: verb).configuration.commandName ?? ""
             session.clusterCheck = type(of: verb).clusterCheck
-            try verb.perform(session)
+            try DeployerCommands(session: session, environment: environment).perform(verb)
             try session.finish()
             return 0
         } catch {

@@ -55,7 +55,11 @@ package struct HealthVerb: Verb {
     private func read(_ session: CommandContext, _ check: EmptyClusterCheck) throws(CommandError)
         -> ClusterHealth
     {
-        try ClusterHealth(session, in: session.namespace, unrestored: check.result)
+        let health = try ClusterHealth(session, in: session.namespace, unrestored: check.result)
+        guard health.isRefused, try ProjectRelay(session)?.run(request) == true else {
+            return health
+        }
+        throw CommandError(.exited(0), "")
     }
 
     private func obstacle(_ health: ClusterHealth) -> String? {

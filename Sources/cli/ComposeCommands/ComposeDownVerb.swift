@@ -20,7 +20,7 @@ package struct ComposeDownVerb: Verb {
             more: """
                 A service stops after those that depend on it. The secrets that 'up' has stored are \
                 deleted. Volumes stay, and the next 'up' starts on them, unless --volumes is given; \
-                that needs the permission for 'martlet machine shell'.
+                that needs the permission for 'martlet machine shell', or the project's role.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
@@ -88,7 +88,10 @@ package struct ComposeDownVerb: Verb {
     private func plan(_ client: ProjectClient, _ view: ClusterView) throws(CommandError)
         -> ProjectVolumes
     {
-        try planned { () throws(PlanRefusal) in try ProjectVolumes(of: client.name, view) }
+        try planned { () throws(PlanRefusal) in
+            try ProjectVolumes(
+                of: client.name, view, isForDeployer: ProjectScope(client.session) != nil)
+        }
     }
 
     private func deleteVolumes(_ client: ProjectClient, confirmed: [String]) throws(CommandError) {

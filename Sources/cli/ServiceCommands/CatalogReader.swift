@@ -19,18 +19,31 @@ struct CatalogReader {
         var catalog = Catalog()
         let prefix = SystemKeys.services + Array((name.map { "\(ServiceID($0).name)/" } ?? "").utf8)
         let _: RangeResponse = try session.call("read the service catalog") { client, then in
-            scan(prefix, client, then) { catalog.note($0.key, $0.value) }
+            scan(prefix, client, then) { if isShown($0.key) { catalog.note($0.key, $0.value) } }
         }
         let _: RangeResponse? = try ifPermitted("read the services' addresses", isQuiet: true) {
             client, then in
-            scan(SystemKeys.networkPlan, client, then) { catalog.note($0.key, $0.value) }
+            scan(SystemKeys.networkPlan, client, then) {
+                if isShown($0.key) { catalog.note($0.key, $0.value) }
+            }
         }
+        guard ProjectScope(session) == nil else { return catalog }
         for var imported in try formats().map(ImportedInstances.init) {
             for change in imported.replace(with: try listing(of: imported.format)?.nodes ?? []) {
                 catalog.set(change.id, of: change.service, change.instance, isFromStore: false)
             }
         }
         return catalog
+    }
+
+    /// False for an instance or a service outside the command's `ProjectScope`.
+    private func isShown(_ key: [UInt8]) -> Bool {
+        guard let scope = ProjectScope(session) else { return true }
+        let parts = String(decoding: key, as: UTF8.self).split(separator: "/").map(String.init)
+        if key.starts(with: SystemKeys.services) {
+            return parts.count == 5 && scope.includes(parts[3])
+        }
+        return !key.starts(with: SystemKeys.serviceRecords) || scope.includes(parts.last ?? "")
     }
 
     /// The service that the user means by the name; nil if there is none.

@@ -29,7 +29,7 @@ final class TraceOrigin {
             machine = ThisMachine.name
             return
         }
-        let view = try session.clusterSnapshot(of: nil)
+        let view = try session.clusterSnapshot(of: ProjectScope(session)?.project)
         self.view = view
         guard let name = from ?? view.machines.keys.min() else { return nil }
         guard !view.machineNames.contains(name) else {

@@ -66,9 +66,10 @@ package enum ClusterRecord: Equatable, Sendable {
         case .jobs: return .job(name, JobRecord(stored: value))
         case .rollingUpdates: return .rollingUpdate(of: name, RolloutRecord(stored: value))
         case .projects:
-            return name.hasSuffix(":")
-                ? .project(String(name.dropLast()), ProjectRecord(stored: value))
-                : .projectUnit(name, ProjectUnit(stored: value))
+            guard name.hasSuffix(":") else { return .projectUnit(name, ProjectUnit(stored: value)) }
+            let project = String(name.dropLast())
+            guard !project.utf8.contains(UInt8(ascii: ":")) else { return nil }
+            return .project(project, ProjectRecord(stored: value)?.bounded(to: project))
         case .history:
             let parts = name.split(separator: ":")
             guard parts.count == 2, let version = UInt64(parts[1], radix: 16) else { return nil }

@@ -72,6 +72,13 @@ package struct ImageRecords: Equatable, Sendable {
 
     package init() {}
 
+    package mutating func removeAll(under prefix: [UInt8]) {
+        let names = Array(images.keys) + tags.keys + uploads.keys
+        for key in names.map(\.key) + inventories.keys.map(\.key) where key.starts(with: prefix) {
+            apply(key, nil)
+        }
+    }
+
     /// `value` is nil for a deleted key.
     package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
         if let holder = BlobHolder(key: key) { inventories[holder] = BlobInventory(stored: value) }

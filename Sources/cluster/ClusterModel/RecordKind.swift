@@ -41,19 +41,21 @@ package enum RecordKind: CaseIterable, Sendable {
         }
     }
 
-    /// The part that concerns one namespace, or all if that is nil. Assignments have no such part,
+    /// The parts that concern one namespace, or all if that is nil. Assignments have no such part,
     /// because their keys begin with the machine.
-    package func prefix(of namespace: String?) -> [UInt8]? {
-        guard let namespace else { return prefix }
+    package func prefixes(of namespace: String?) -> [[UInt8]] {
+        guard let namespace else { return [prefix] }
         switch self {
         case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .history, .volumes:
-            return prefix + Array("\(namespace):".utf8)
-        case .assignments: return nil
-        case .pushedImages: return prefix
-        case .imagePins: return prefix + Array("\(namespace):".utf8)
+            return [prefix + "\(namespace):".utf8]
+        case .assignments: return []
+        case .pushedImages:
+            return (namespace.isEmpty ? [""] : [namespace, ""]).map(ImageKey.prefix)
+                + [SystemKeys.memberBlobs, SystemKeys.workerBlobs]
+        case .imagePins: return [prefix + "\(namespace):".utf8]
         case .services, .machines, .marks, .reboots, .updates, .provisioning, .nodes, .health,
             .network:
-            return prefix
+            return [prefix]
         }
     }
 
@@ -69,6 +71,6 @@ package enum RecordKind: CaseIterable, Sendable {
 
 extension [RecordKind] {
     package func prefixes(of namespace: String?) -> [[UInt8]] {
-        compactMap { $0.prefix(of: namespace) }
+        flatMap { $0.prefixes(of: namespace) }
     }
 }

@@ -7,10 +7,10 @@ package final class ClusterMirror {
     package var view = ClusterView()
     /// Called after each notice has been applied.
     package var onNotice: (Replica.Notice) -> Void = { _ in }
-    /// The kinds that have not been read yet.
-    private var unread: Set<RecordKind> = []
-    /// The kinds that cannot be followed at present, with the reason.
-    private var interruptions: [RecordKind: String] = [:]
+    /// The prefixes that have not been read yet.
+    private var unread: Set<[UInt8]> = []
+    /// The prefixes that cannot be followed at present, with the reason.
+    private var interruptions: [[UInt8]: String] = [:]
     private var replicas: [Replica] = []
     private var probe: QuorumProbe?
 
@@ -21,12 +21,13 @@ package final class ClusterMirror {
         in namespace: String? = nil, needsQuorum: Bool = false
     ) {
         for kind in required + optional.filter({ !required.contains($0) }) {
-            guard let prefix = kind.prefix(of: namespace) else { continue }
-            unread.insert(kind)
-            replicas.append(
-                client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
-                    self?.handle($0, kind, isRequired: required.contains(kind))
-                })
+            for prefix in kind.prefixes(of: namespace) {
+                unread.insert(prefix)
+                replicas.append(
+                    client.replica(prefix, to: SystemKeys.end(of: prefix)) { [weak self] in
+                        self?.handle($0, kind, prefix, isRequired: required.contains(kind))
+                    })
+            }
         }
         if needsQuorum { probe = QuorumProbe(client, key: SystemKeys.machines) }
     }
@@ -40,14 +41,21 @@ package final class ClusterMirror {
             ?? (isLoaded ? nil : "the store has not been read yet")
     }
 
-    private func handle(_ notice: Replica.Notice, _ kind: RecordKind, isRequired: Bool) {
+    private func handle(
+        _ notice: Replica.Notice, _ kind: RecordKind, _ prefix: [UInt8], isRequired: Bool
+    ) {
         if case .stale(let reason) = notice, isRequired {
-            interruptions[kind] = reason
+            interruptions[prefix] = reason
         } else {
-            interruptions[kind] = nil
-            unread.remove(kind)
+            interruptions[prefix] = nil
+            unread.remove(prefix)
         }
-        notice.replay(reset: { view.removeAll(kind) }, apply: { view.apply($0, $1) })
+        // Only the images have several prefixes.
+        notice.replay(
+            reset: {
+                kind == .pushedImages
+                    ? view.pushedImages.removeAll(under: prefix) : view.removeAll(kind)
+            }, apply: { view.apply($0, $1) })
         onNotice(notice)
     }
 

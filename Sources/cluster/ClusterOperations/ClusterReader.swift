@@ -25,14 +25,14 @@ package struct ClusterReader {
     package func read(
         with client: Client, _ policy: CallPolicy = .init(), then: @escaping Client.Then<Snapshot>
     ) {
-        let ranges = (required + optional).compactMap { kind in
-            kind.prefix(of: namespace).map { (kind, $0) }
+        let ranges = (required + optional).flatMap { kind in
+            kind.prefixes(of: namespace).map { (kind, $0) }
         }
         var view = ClusterView()
         var failures: [RecordKind: ClientFailure] = [:]
         var open = ranges.count
+        for (kind, _) in ranges { view.removeAll(kind) }
         for (kind, prefix) in ranges {
-            view.removeAll(kind)
             client.scan(
                 RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix)), policy,
                 onPart: { for pair in $0.kvs { view.apply(pair, pair.value) } },

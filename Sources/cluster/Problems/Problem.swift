@@ -1,5 +1,6 @@
 package import Base
-internal import ClusterModel
+package import ClusterModel
+internal import NetworkModel
 internal import Wire
 
 /// Something that is wrong, and what to do about it.
@@ -140,6 +141,16 @@ package struct Problem: Equatable, Sendable {
         let scalars = text.unicodeScalars.prefix(Limits.textLength)
         return String(
             String.UnicodeScalarView(scalars.map { TerminalText.isControl($0) ? " " : $0 }))
+    }
+
+    /// Whether it is about this namespace. The view must have the units and images of that alone.
+    package func concerns(_ namespace: String, in view: ClusterView) -> Bool {
+        switch subject.kind {
+        case .unit, .service, .volume: subject.name.hasPrefix(namespace + ":")
+        case .domain: view.ingress.domains[subject.name]?.namespace == namespace
+        case .image: true
+        case .cluster, .store, .member, .machine, .rollout: false
+        }
     }
 
     /// Such as "machine 'm1' is offline".

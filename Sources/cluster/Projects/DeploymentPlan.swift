@@ -235,7 +235,7 @@ package struct DeploymentPlan {
             {
                 (wanted.text, wanted.count) = (request.text, 0)
             }
-            wanted.restarts += 1
+            wanted.restarts &+= 1
         }
         var entry = entry(service, request.unit, wanted: wanted, judge)
         entry.service.peers = request.peers
@@ -283,7 +283,7 @@ package struct DeploymentPlan {
         where entries[index].action == nil
             && service.dependencies.contains(where: { $0.restarts && updated.contains($0.service) })
         {
-            entries[index].wanted?.restarts += 1
+            entries[index].wanted?.restarts &+= 1
         }
     }
 
@@ -294,7 +294,7 @@ package struct DeploymentPlan {
             && !UnitSpec(service.text, of: service.unit).isJob
             && view.jobState(of: service.unit.description) == nil
         {
-            entries[index].wanted?.restarts += 1
+            entries[index].wanted?.restarts &+= 1
         }
     }
 

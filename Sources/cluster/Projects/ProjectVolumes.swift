@@ -2,6 +2,7 @@ package import ClusterModel
 package import Plans
 package import Records
 package import UnitFiles
+internal import VolumeControl
 internal import Volumes
 internal import Wire
 
@@ -28,12 +29,15 @@ package struct ProjectVolumes {
         "/var/lib/containers/storage/volumes/.martlet-copies/$name/.census"; done
         """
 
-    /// Throws if a unit outside the project names one of them.
-    package init(of project: String, _ view: ClusterView) throws(PlanRefusal) {
+    /// Throws if a unit outside the project names one of them. The deployer writes the list, so
+    /// `isForDeployer` leaves out those that are not named after the project.
+    package init(of project: String, _ view: ClusterView, isForDeployer: Bool = false)
+        throws(PlanRefusal)
+    {
         let record = view.projects[project] ?? ProjectRecord()
         let volumes = view.volumeEntries(ofProject: project).compactMap {
             UnitVolume(entry: $0, inProject: project)
-        }
+        }.filter { !isForDeployer || ProjectShare(project).isNamedAfterProject($0) }
         let all = (view.volumes ?? []).filter { $0.volume.map(volumes.contains) == true }
         (keys, self.view) = (ProjectKeys(project: project), view)
         records = all.filter { $0.namespace == project }

@@ -8,6 +8,7 @@
 /// - `Ticket` is a ticket's key: its purpose, its machine and a random ID.
 /// - `ContainerToolProbe` finds the commands that are meant for the host of a unit's container.
 /// - `ContainerProcess` describes a command in a container, and `FileCopy` where a copy goes.
+/// - `ProjectCall` and `PullTicket` check the arguments of the commands that run with a machine's rights.
 /// - `DetachSequence` detects the key sequence that leaves an unresponsive terminal.
 ///
 /// Invariants:
@@ -52,6 +53,8 @@ package struct Ticket: Equatable, Sendable {
         case execOnHost(UnitName)
         /// A pull of an image into this namespace. The key lies among those of the namespace's `exec`.
         case pull(String)
+        /// A `ProjectCall` for this namespace.
+        case project(String)
         /// The key lies among those of `exec`.
         case container(UnitName, ContainerAction)
 
@@ -64,6 +67,7 @@ package struct Ticket: Equatable, Sendable {
             case .shell: ["shell", machine]
             case .execOnHost(let unit): ["shell", machine, unit.description]
             case .pull(let namespace): ["exec", "\(namespace):", machine]
+            case .project(let namespace): ["project", "\(namespace):", machine]
             case .container(let unit, let action):
                 ["exec", unit.description, machine, action.rawValue]
             }
@@ -90,7 +94,9 @@ package struct Ticket: Equatable, Sendable {
         let unit = { (word: String) in
             (try? UnitName(word)).flatMap { $0.description == word ? $0 : nil }
         }
-        let namespace = words[1].hasSuffix(":") ? unit(words[1] + "a.service")?.namespace : nil
+        let namespace = unit(words[1] + "a.service")?.namespace.flatMap {
+            $0 + ":" == words[1] ? $0 : nil
+        }
         let found: Purpose? =
             switch (words[0], words.count) {
             case ("journal", 4) where words[1].hasSuffix(":"):
@@ -103,6 +109,7 @@ package struct Ticket: Equatable, Sendable {
                 ContainerAction(rawValue: words[3]).flatMap { action in
                     unit(words[1]).map { Purpose.container($0, action) }
                 }
+            case ("project", 4): namespace.map { .project(String($0)) }
             case ("shell", 3): .shell
             case ("shell", 4): unit(words[2]).map(Purpose.execOnHost)
             default: nil

@@ -61,6 +61,12 @@ package struct TimelineEvent: Equatable, Sendable {
         ])
     }
 
+    /// Whether it is about this namespace, and names no unit of another.
+    package func concerns(only namespace: String) -> Bool {
+        (project == namespace || !units.isEmpty)
+            && units.allSatisfy { $0.hasPrefix(namespace + ":") }
+    }
+
     package var encoded: [UInt8] { Array(json.line.utf8) }
 
     /// `salt` tells the events of one revision apart.

@@ -9,11 +9,14 @@ package struct Caller {
         case commandLine(String?)
         /// With the name of the signed-in user.
         case dashboard(String)
+        /// A member acts for the deployer with this name.
+        case member(for: String)
 
         /// The user's name in the timeline.
         package func requester(_ status: AuthStatusResponse) -> String {
             switch self {
             case .dashboard(let user): "\(user) (dashboard)"
+            case .member(let user): "\(user) (through \(status.caller))"
             case .commandLine(let user): status.caller.isEmpty ? user ?? "anonymous" : status.caller
             }
         }

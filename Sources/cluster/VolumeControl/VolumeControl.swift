@@ -9,6 +9,7 @@
 /// - `OneOffUpkeep` deletes the records that `martlet compose run` leaves.
 /// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
 /// - `VolumeWorker` runs on each machine, and orders its tasks. `StandbyImages` orders its pulls.
+/// - `ProjectShare` says which volumes a project's deployer may have moved, read or replaced.
 /// - `VolumeTargets` says which machines can take a volume.
 ///
 /// Invariants:

@@ -25,6 +25,9 @@ final class SchedulerService: Service {
         let calls = try SchedulerService.listen(client, keyring, options, log)
         self.server = calls
         options.record.listen = calls.address(at: options.record.address)
+        options.record.takesProjectCalls =
+            options.owner == .machine
+            && keyring?.context.certifiedKey?.certificate.isForUnitsOnly != true
         copy = CopiedDisk(client, options)
         if let reason = copy.reason {
             (agent, fleet, dispatcher) = (nil, nil, nil)
@@ -39,6 +42,7 @@ final class SchedulerService: Service {
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
         agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
         calls.blobs = agent.map { BlobServer($0.blobs, usesTLS: keyring != nil) }
+        calls.runner.containers = agent?.installer.containers
         (calls.volumes, calls.usage) = (agent?.volumes, agent?.usage)
         agent?.onAdmission = { [copy] admission in
             calls.isRefused = admission.isRefused

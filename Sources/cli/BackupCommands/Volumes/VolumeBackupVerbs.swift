@@ -20,7 +20,7 @@ package struct VolumeBackupVerb: Verb {
             more: """
                 Without a name, this backs up every volume that has scheduled backups, the pushed \
                 images and the store, and checks a part of the volumes' backups. Needs the \
-                permission for 'martlet machine shell'.
+                permission for 'martlet machine shell', or the role of the volume's project.
                 """)
     }
 

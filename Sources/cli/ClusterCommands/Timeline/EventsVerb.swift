@@ -37,8 +37,10 @@ package struct EventsVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         var events: [TimelineEvent] = []
         var keys: Set<[UInt8]> = []
+        let project = ProjectScope(session)?.project
         let add = { (pair: KeyValue) in
-            guard keys.insert(pair.key).inserted, let event = TimelineEvent(decoding: pair.value)
+            guard keys.insert(pair.key).inserted, let event = TimelineEvent(decoding: pair.value),
+                project.map(event.concerns) ?? true
             else { return }
             events.append(event)
         }

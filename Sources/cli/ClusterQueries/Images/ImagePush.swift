@@ -155,7 +155,7 @@ package final class ImagePush {
 
     /// The value for `Image=` if the cluster has a pushed image of this name, and else nil.
     package func find(_ name: String) throws(CommandError) -> String? {
-        guard try session.mayRead(SystemKeys.pushedImages, "read the pushed images") else {
+        guard try session.mayRead(ImageKey.prefix(of: namespace), "read the pushed images") else {
             return nil
         }
         let (wanted, records) = (ImageName(name), try records())
@@ -176,7 +176,7 @@ package final class ImagePush {
 
     private func records() throws(CommandError) -> ImageRecords {
         let (reader, what) = (
-            ClusterReader([], optional: [.pushedImages]), "read the pushed images"
+            ClusterReader([], optional: [.pushedImages], in: namespace), "read the pushed images"
         )
         let snapshot = try session.read(reader, what)
         guard snapshot.denied.isEmpty else {

@@ -78,7 +78,7 @@ final class ImageUpload {
     private func transfer(_ blobs: () throws(CommandError) -> [BlobID: ByteSource])
         throws(CommandError) -> (copies: Int, ImageRecords)
     {
-        let mirror = ClusterMirror(client, [.machines, .pushedImages])
+        let mirror = ClusterMirror(client, [.machines, .pushedImages], in: key.namespace)
         defer { mirror.close() }
         let progress = ProgressReporter(session, "pushing", unit: .bytes) { [unowned self] in
             (Int64(clamping: min(readBytes, missingBytes)), Int64(clamping: missingBytes), 0)

@@ -43,6 +43,9 @@ package struct VolumeClient {
             optional: [.reboots, .pushedImages, .jobs, .projects],
             in: scope)
         (self.session, view) = (session, try session.read(reader, "read the volumes").view)
+        guard let share = ProjectScope(session).map({ ProjectShare($0.project) }) else { return }
+        let mayBeNew = ["import", "remove"].contains(session.verbName)
+        try CommandError.mapping(share.check(name, in: view, mayBeNew: mayBeNew))
     }
 
     package func request(_ name: String, on machine: String?) throws(CommandError) -> VolumeRequest

@@ -1,5 +1,6 @@
 package import Base
 package import Client
+internal import ClusterModel
 package import Daemon
 package import EventLoop
 package import TLS
@@ -17,6 +18,8 @@ package final class CommandContext {
     package var clusterCheck = ClusterCheck.Policy.refuse
     /// The check has failed, and the command goes on.
     package private(set) var isClusterInDoubt = false
+    /// The store has denied a call that the command needs.
+    package private(set) var wasRefused = false
     private var cachedClient: Client?
     /// Those that `client` has authenticated with.
     package private(set) var usedCredentials: Client::Credentials?
@@ -163,6 +166,7 @@ package final class CommandContext {
 
     package func commandError(_ what: String, _ failure: ClientFailure) -> CommandError {
         var message = "cannot \(what): \(failure.message)"
+        if failure.code == .notPermitted { wasRefused = true }
         if case .unreachable = failure, globalOptions.host == nil, variable("MARTLET_HOST") == nil,
             let config = try? ClientConfig.find(globalOptions, environment), config.store != nil
         {
@@ -174,6 +178,8 @@ package final class CommandContext {
             message +=
                 ". A worker's certificate gives access only to that worker's data: run this on a "
                 + "member, or use the config file written by 'martlet cluster init'"
+        } else if failure.code == .notPermitted, let missing = MissingPermission(failure.message) {
+            message = "cannot \(what): \(missing.sentences)"
         } else if let advice = CommandContext.advice(
             failure, usesDefault: globalOptions.host == nil)
         {

@@ -137,7 +137,9 @@ package struct ImageRemoveVerb: Verb {
         let scope = namespace.isEmpty ? nil : namespace
         for _ in 0..<ImageRemoveVerb.attempts {
             let start: RangeResponse = try session.call(what) {
-                $0.range(RangeRequest(key: SystemKeys.pushedImages), session.retryPolicy, then: $1)
+                $0.range(
+                    RangeRequest(key: ImageKey.prefix(of: namespace)), session.retryPolicy, then: $1
+                )
             }
             let view = try session.read(ClusterReader(ImageUsage.kinds, in: scope), what).view
             let request: TxnRequest

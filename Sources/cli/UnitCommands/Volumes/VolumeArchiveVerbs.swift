@@ -20,7 +20,7 @@ package struct VolumeExportVerb: Verb {
             more: """
                 The archive has the volume as a power cut could have left it. Its machine first makes \
                 a temporary copy, which needs the space, and freezes the units for the end of that. \
-                Needs the permission for 'martlet machine shell'.
+                Needs the permission for 'martlet machine shell', or the role of the volume's project.
                 """)
     }
 
@@ -66,7 +66,7 @@ package struct VolumeImportVerb: Verb {
                 on it, and what they had is set aside as 'diverged'. A volume that does not exist is \
                 made as by 'martlet volume create', on the machine of --machine if that is given. \
                 That is a podman volume: to fill a new StateDirectory=, run 'martlet unit load' first. \
-                Needs the permission for 'martlet machine shell'.
+                Needs the permission for 'martlet machine shell', or the role of the volume's project.
                 """)
     }
 

@@ -19,7 +19,7 @@ final class AgentShell {
     private let client: Client
     private var options: Options
     private let log: Log
-    private let installer: UnitInstaller
+    let installer: UnitInstaller
     private let runner: CoreRunner<Agent>
     private let store: StoreShell<Agent.Call>
     private let bus: BusShell

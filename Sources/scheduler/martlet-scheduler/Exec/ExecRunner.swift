@@ -11,6 +11,8 @@ import Wire
 /// Runs the commands of exec sessions as transient systemd units. It is connected to systemd only
 /// while a command is running.
 final class ExecRunner {
+    /// Nil on a machine that runs no units.
+    var containers: ContainerFiles?
     private let loop: Loop
     private let options: Options
     private let log: Log
@@ -53,10 +55,11 @@ final class ExecRunner {
             case .success(let status) where status.mainProcess == 0 || status.controlGroup.isEmpty:
                 fail(name, .keyNotFound, "'\(unit)' has no running process on '\(options.machine)'")
             case .success(let status):
-                let target = ExecTarget(
+                var target = ExecTarget(
                     process: status.mainProcess, group: "\(status.controlGroup)/martlet-\(id)",
                     hasTerminal: !callTicket.terminal.isEmpty,
                     command: callTicket.arguments.isEmpty ? ["/bin/sh"] : callTicket.arguments)
+                target.needsContainer = containers?.source(of: unit.description) != nil
                 start(name, mode, target, callTicket, session, window, bus)
             }
         }

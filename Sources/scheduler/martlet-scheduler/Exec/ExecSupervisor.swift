@@ -37,6 +37,9 @@ struct ExecSupervisor {
         if let action = mode.action { return ContainerCall.run(action, target) }
         guard mode == .enteringContainer || mode == .onHost else { return nil }
         let container = mode == .enteringContainer && target.isUnit ? target.container : nil
+        guard container != nil || mode == .onHost || !target.needsContainer else {
+            return ExecTarget.fail("the unit has no running container", 126)
+        }
         defer { if let container { try? SmallFile.remove(container.processFile) } }
         do {
             if let container { try target.enter(container) }

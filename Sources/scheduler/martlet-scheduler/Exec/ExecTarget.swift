@@ -12,6 +12,8 @@ struct ExecTarget {
     private(set) var group = ""
     private(set) var hasTerminal = false
     private(set) var command: [String] = []
+    /// The unit is a Quadlet file. Until its container runs, its main process is root's on the machine.
+    var needsContainer = false
 
     init(process: Int32 = 0, group: String = "", hasTerminal: Bool, command: [String]) {
         self.process = process
@@ -31,6 +33,7 @@ struct ExecTarget {
         group = words[1]
         hasTerminal = words[2] == "tty"
         command = Array(words[3...])
+        needsContainer = Environment.own([Self.containerVariable])[Self.containerVariable] != nil
     }
 
     var arguments: [String] { ["\(process)", group, hasTerminal ? "tty" : "pipes"] + command }
@@ -39,13 +42,15 @@ struct ExecTarget {
     var isUnit: Bool { process > 0 }
 
     private static let optionsVariable = "MARTLET_CALL"
+    private static let containerVariable = "MARTLET_NEEDS_CONTAINER"
 
     /// The supervisor's variables. They carry the ticket's options for a container.
     func environment(for ticket: CallTicket) -> [String] {
         let options = CallTicket(
             terminal: ticket.terminal, user: ticket.user, directory: ticket.directory,
             environment: ticket.environment)
-        return (hasTerminal ? ["TERM=\(ticket.terminal)"] : [])
+        let flags = needsContainer ? ["\(ExecTarget.containerVariable)=1"] : []
+        return flags + (hasTerminal ? ["TERM=\(ticket.terminal)"] : [])
             + (isUnit ? ["\(ExecTarget.optionsVariable)=\(Base64.encode(options.encoded))"] : [])
     }
 

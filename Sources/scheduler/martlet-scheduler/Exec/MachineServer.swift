@@ -29,7 +29,7 @@ final class MachineServer {
     private let diagnostics: DiagnosticsHandler
     private let tunnels: TunnelHandler
     private var sessions: [ExecSession] = []
-    private var runner: ExecRunner
+    let runner: ExecRunner
 
     init(
         _ client: Client, _ keyring: Keyring?, _ options: Options, _ log: Log
@@ -293,17 +293,25 @@ final class MachineServer {
         case .execOnHost(let unit):
             runner.run(callTicket, beside: unit, .onHost, ticket.id, session, window)
         case .pull(let namespace):
-            guard callTicket.arguments.count == 2 else {
-                return session.fail(.invalidArgument, "a pull needs a policy and an image")
+            guard let command = PullTicket.command(callTicket.arguments, for: namespace) else {
+                return session.fail(
+                    .invalidArgument, "a pull needs a policy and the name of an image in a registry"
+                )
             }
-            // Without HOME, the CLI reads the machine's config file and not one of root's own.
-            let command = [
-                "env", "-u", "HOME", "MARTLET_BUILDER=podman", "martlet", "image", "push",
-                "--namespace=\(namespace)", "--pull=\(callTicket.arguments[0])", "--",
-                callTicket.arguments[1],
-            ]
             runner.run(
                 CallTicket(arguments: command), beside: nil, .onHost, ticket.id, session, nil)
+        case .project(let namespace):
+            do throws(ProjectCall.Fault) {
+                let caller =
+                    if case .certificate(let name) = session.connection.peer { name } else { "" }
+                let command = try ProjectCall(callTicket.arguments, for: namespace).command(
+                    by: caller)
+                runner.run(
+                    CallTicket(arguments: command, terminal: callTicket.terminal), beside: nil,
+                    .onHost, ticket.id, session, window)
+            } catch {
+                session.fail(.invalidArgument, error.description)
+            }
         case .container(let unit, let action):
             runner.run(callTicket, beside: unit, .init(action), ticket.id, session, window)
         case .shell:
@@ -351,6 +359,7 @@ extension Ticket {
         case .execOnHost(let unit): "exec on the host in '\(unit)'"
         case .pull(let namespace): "pull for '\(namespace)'"
         case .container(let unit, let action): "\(action) in the container of '\(unit)'"
+        case .project(let namespace): "command for '\(namespace)'"
         case .shell: "shell on the machine"
         }
     }

@@ -9,7 +9,10 @@ enum PortRelay {
     /// Returns the exit code, once the port's side has closed the connection.
     static func run(to word: String, of target: ExecTarget) -> Int32 {
         guard let port = UInt16(word), port > 0 else { return ExecTarget.fail("invalid port", 2) }
-        let process = (try? target.container?.process()) ?? target.process
+        guard
+            let process = (try? target.container?.process())
+                ?? (target.needsContainer ? nil : target.process)
+        else { return ExecTarget.fail("the unit has no running container", 1) }
         guard
             let namespace = try? FileDescriptor(opening: "/proc/\(process)/ns/net", O_RDONLY),
             ExecTarget.isSame("net", process) || martlet_enter_network(namespace.raw) == 0
