@@ -143,5 +143,24 @@ import Wire
         #expect(throws: RequestError.self) {
             try PushPlan(large, upload: "a", beside: ImageRecords())
         }
+        var records = ImageRecords()
+        records.inventories[holder("m1")] = BlobInventory(
+            blobs: large.platforms[0].layers.flatMap(\.sha256))
+        #expect(throws: RequestError.self) { try PushPlan(image(10), upload: "a", beside: records) }
+    }
+
+    @Test func aForgedRecordChangesNoOtherNamespace() {
+        var (view, forged) = (ClusterView(), image(10))
+        view.add(image(10), as: "web:1", in: "shop")
+        let before = view.pushedImages
+        forged.platforms[0].layers += [
+            ImageBlob(sha256: [1], size: .max), ImageBlob(sha256: blob(0).sha256, size: .max),
+        ]
+        (forged.pushed, forged.unusedSince, forged.isBuild) = (.max, 1, true)
+        for name in ["../shop/web:1", "shop/tag/web:1"] { view.add(forged, as: name, in: "blog") }
+        #expect(view.imageSummaries(in: nil).map(\.json).count == 3)
+        #expect(view.pushedImages.find(ImageName("web:1"), in: "blog") == nil)
+        view.perform(ImageUsage(view).collection(at: 10_000, after: 0))
+        #expect(view.pushedImages == before)
     }
 }

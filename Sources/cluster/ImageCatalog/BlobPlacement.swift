@@ -6,7 +6,7 @@ package struct BlobPlacement {
     package struct Machine: Equatable, Sendable {
         package let holder: BlobHolder
         package let inventory: BlobInventory
-        fileprivate let blobs: Set<BlobID>
+        let blobs: Set<BlobID>
 
         package var name: String { holder.machine }
 

@@ -27,7 +27,10 @@ package struct PushPlan {
         throws(RequestError)
     {
         (self.image, blobs, self.upload) = (image, image.blobs, upload)
-        guard Set(records.namedBlobs.keys).union(blobs.map(\.sha256)).count <= Limits.blobs else {
+        // The records may lack the images of other namespaces, but the machines list those blobs too.
+        let held = BlobPlacement(records.inventories).machines.flatMap(\.blobs)
+        let all = Set(records.namedBlobs.keys).union(held).union(blobs.map(\.sha256))
+        guard all.count <= Limits.blobs else {
             throw .failed(
                 "the cluster would have more than \(Limits.blobs) layers, configs and manifests. "
                     + "Make room with 'martlet image remove'")

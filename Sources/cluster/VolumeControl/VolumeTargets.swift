@@ -57,6 +57,11 @@ package final class VolumeTargets {
                     && !$0.contents.isRelated(to: group.data)
             } == true
         guard !isTaken else { return "'\(name)' has another unit's volume of the same name" }
+        if !machine.takesSecretVariables,
+            group.specs.values.contains(where: { $0.environmentSecret != nil })
+        {
+            return "'\(name)' runs an earlier release, which has no SecretEnvironment="
+        }
         let labels = Machine(machine, view.marks[name], name: name)
         let unfit = group.data.units.first { unit in
             guard let spec = group.specs[unit] else { return false }
