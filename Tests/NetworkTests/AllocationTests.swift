@@ -113,6 +113,18 @@ import Wire
             cluster.plan.services.keys.sorted().map(\.description) == ["db1", "db2", "shop:web"])
     }
 
+    @Test mutating func aRefusedUnitTakesNoRouteAndEntersNoNetwork() {
+        let container = "Port=80\n[Container]\nImage=a\n"
+        cluster.submit("blog:a.service", container)
+        cluster.submit("blog:b.service", "Meta.Route=127.1.0.2:80\n" + container)
+        cluster.submit("blog:c.service", container + "[X-Network]\nNetwork=shop_default")
+        #expect(cluster.plan.services.values.count(where: \.declared) == 3)
+        cluster.put(Confinement.key(of: "blog"), Confinement(processes: 9).encoded)
+        cluster.settle()
+        let declared = cluster.plan.services.filter(\.value.declared)
+        #expect(declared.keys.map(\.description) == ["blog:a"])
+    }
+
     @Test mutating func thePortsOfAnImportedServiceShareAnAddress() {
         cluster.submit(
             "a.service",

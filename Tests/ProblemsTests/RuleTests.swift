@@ -24,6 +24,14 @@ private let unitCases = [
     Case("a crash loop, also while the process runs", "error crash-loop unit/web@1.service") {
         $0.run(web, on: "m1") { $0.crashLoopSince = 1 }
     },
+    Case("a refused unit is not also pending", "warning unit-refused confinement/blog") {
+        for name in $0.view.machines.keys { $0.view.machines[name]?.confinesUnits = true }
+        $0.view.confinements["blog"] = Confinement()
+        $0.submit("blog:a.service", "[Service]\nExecStart=/bin/true\n[X-Service]\nPort=80\n")
+    },
+    Case(
+        "an earlier release ignores confinements", "warning confinement-ignored unconfined/blog"
+    ) { $0.view.confinements["blog"] = Confinement() },
     Case("a failed unit", "error unit-failed unit/web@1.service") {
         $0.run(web, on: "m1") { $0.active = "failed" }
     },

@@ -16,6 +16,8 @@ REGISTRY = "10.99.0.254:5000"
 PROBE = f"{REGISTRY}/cases/probe:1"
 HOSTS = (REGISTRY, "127.0.0.1:5000", "10.99.0.254:5001")
 REGISTRIES = "registries: " + json.dumps([{"host": host, "insecure": True} for host in HOSTS])
+# Its root is not the machine's, and no process can gain privileges.
+IS_CONFINED = "awk '{ exit $2 == 0 }' /proc/1/uid_map && grep -q 'NoNewPrivs:.1' /proc/1/status /proc/self/status"
 # Answers with the page of the database, whose address is in $DB or in the key /shop/db.
 CGI = b"""\
 #!/bin/sh

@@ -50,9 +50,12 @@ def small_bundle(version, *options, mebibytes=3, key=KEY):
     return path
 
 
-def command(*words):
+def command(*words, credential=None):
+    """With a `credential`, the CLI has no file of the operator's."""
+    own = ["HOME=/nonexistent", f"MARTLET_CREDENTIAL={credential}"]
+    variables = own if credential else [f"MARTLET_CONFIG={FOLDER}/cluster/config"]
     # An option before the subcommand makes the CLI build its whole command tree, which is dear in a debug build.
-    return [RIG, "outside", "/usr/bin/env", f"MARTLET_CONFIG={FOLDER}/cluster/config", MARTLET, *map(str, words)]
+    return [RIG, "outside", "/usr/bin/env", *variables, MARTLET, *map(str, words)]
 
 
 def signal_cli(process, name):
@@ -63,9 +66,9 @@ def signal_cli(process, name):
     subprocess.run(["kill", f"-{name}", pid], check=True)
 
 
-def martlet(*words, code=0):
+def martlet(*words, code=0, credential=None):
     """`code` is the expected exit code; None for any."""
-    done = rig(*command(*words)[1:], check=False)
+    done = rig(*command(*words, credential=credential)[1:], check=False)
     assert code in (None, done.returncode), f"{words}: code {done.returncode}: {done.stdout}{done.stderr}"
     return done
 

@@ -34,6 +34,9 @@ struct AgentHarness {
     private(set) var gates: [String: Instant] = [:]
     private(set) var watches = 0
     private var notes: [String: Reconciler.DesiredUnit] = [:]
+    private var savedConfinements: [String: Confinement] = [:]
+    /// Those that the units' files were written with.
+    private(set) var confinements: [String: Confinement] = [:]
     private var markers: Set<String> = []
     /// The last job of each unit, and all jobs since `takeJobs`.
     private var lastJobs: [String: SystemdJob] = [:]
@@ -57,7 +60,10 @@ struct AgentHarness {
         calls = [:]
         let names = notes.keys.sorted()
         let saved = names.map {
-            SavedUnit($0, notes[$0]!, installed: files[$0], wasStarted: markers.contains($0))
+            var unit = SavedUnit(
+                $0, notes[$0]!, installed: files[$0], wasStarted: markers.contains($0))
+            unit.confinement = savedConfinements[$0]
+            return unit
         }
         send(.start(saved: saved))
         send(.ledger(.loaded(ledger)))
@@ -78,9 +84,12 @@ struct AgentHarness {
     }
 
     mutating func assign(
-        _ unit: String, _ text: String = "[Service]", _ target: AssignmentTarget = .running
+        _ unit: String, _ text: String = "[Service]", _ target: AssignmentTarget = .running,
+        in confinement: Confinement? = nil
     ) {
-        let pair = Self.pair(unit, Assignment(text: target == .gone ? "" : text, target: target))
+        let pair = Self.pair(
+            unit,
+            Assignment(text: target == .gone ? "" : text, target: target, confinement: confinement))
         send(.store(.update(prefix: Self.prefix, .changes([Event(type: .put, kv: pair)]))))
     }
 
@@ -202,10 +211,11 @@ struct AgentHarness {
 
     private mutating func perform(_ operation: FileOperation) {
         switch operation {
-        case .install(let unit, let text): files[unit] = text
+        case .install(let unit, let text, let confinement):
+            (files[unit], confinements[unit]) = (text, confinement)
         case .remove(let unit): files[unit] = nil
-        case .save(let unit, let desired):
-            notes[unit] = desired
+        case .save(let unit, let desired, let confinement):
+            (notes[unit], savedConfinements[unit]) = (desired, confinement)
             markers.remove(unit)
         case .markStarted(let unit): markers.insert(unit)
         case .saveImage(let image, let unit, _): images[unit] = image

@@ -3465,7 +3465,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_descriptors[7] =
 {
   {
     "memory",
@@ -3539,8 +3539,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "containers",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT32,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, containers),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__confinement__field_indices_by_name[] = {
+  6,   /* field[6] = containers */
   1,   /* field[1] = cpu */
   2,   /* field[2] = disk */
   4,   /* field[4] = domains */
@@ -3551,7 +3564,7 @@ static const unsigned martlet__scheduler__confinement__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__confinement__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor =
 {
@@ -3561,7 +3574,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor =
   "Martlet__Scheduler__Confinement",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Confinement),
-  6,
+  7,
   martlet__scheduler__confinement__field_descriptors,
   martlet__scheduler__confinement__field_indices_by_name,
   1,  martlet__scheduler__confinement__number_ranges,

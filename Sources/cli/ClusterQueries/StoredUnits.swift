@@ -20,6 +20,7 @@ extension CommandContext {
 
     /// A user who is limited to one namespace cannot read the others.
     package func checkPorts(in changes: [UnitChange], isQuiet: Bool = false) throws(CommandError) {
+        try ProjectConfinement.check(changes, self)
         let stored = {
             (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
         }

@@ -18,6 +18,14 @@ struct DeployerCommands {
     let session: CommandContext
     let environment: [String: String]
 
+    /// They begin by reading all namespaces, so they have changed nothing when that is refused.
+    private static let readingFirst: [any Verb.Type] = [
+        ApplicationListVerb.self, ImageListVerb.self, LogsVerb.self, SecretListVerb.self,
+        StatsVerb.self, UnitCatVerb.self, UnitExecVerb.self, UnitJournalVerb.self,
+        UnitListFilesVerb.self, UnitListVerb.self, UnitStatusVerb.self, UnitWhyVerb.self,
+        VolumeListVerb.self,
+    ]
+
     func perform(_ verb: any Verb) throws(CommandError) {
         if changesVolumes(verb), let relay = ProjectRelay(session), try !relay.managesAllVolumes(),
             try relay.project(named: try project(of: verb)) != nil,
@@ -28,7 +36,7 @@ struct DeployerCommands {
         do { try verb.perform(session) } catch {
             guard session.wasRefused, let relay = ProjectRelay(session) else { throw error }
             if let request = query(verb), try relay.run(request) { return }
-            guard verb is VolumeListVerb || verb is StatsVerb || verb is ImageListVerb,
+            guard Self.readingFirst.contains(where: { $0 == type(of: verb) }),
                 session.namespace == nil, let project = try relay.project()
             else { throw error }
             try perform(verb, in: project)

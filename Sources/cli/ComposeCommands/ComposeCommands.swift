@@ -23,6 +23,7 @@ package struct ComposeNoun: ParsableCommand {
                 ComposeStopVerb.self, ComposeRestartVerb.self, ComposeBuildVerb.self,
                 ComposeConfigVerb.self, ComposeProjectsVerb.self, ComposeRemoveVerb.self,
                 ComposeStatsVerb.self, ComposeHistoryVerb.self, ComposeRollbackVerb.self,
+                ComposeConfineVerb.self,
             ])
     }
     @OptionGroup package var globalOptions: GlobalOptions

@@ -109,6 +109,7 @@ struct DeploymentDraft {
         inputs.unkeptVolumes = deployed.unkeptVolumes
         inputs.fileImages = fileImages ?? [:]
         inputs.unitsWithData = view.unitsWithData(inProject: project.name)
+        inputs.allowedKeys = view.confinements[project.name]?.allowedKeys(of: project.name)
         mountsImages = inputs.mountsImages
         return inputs
     }

@@ -14,6 +14,7 @@ package enum ClusterRecord: Equatable, Sendable {
     case project(String, ProjectRecord?)
     case projectUnit(String, ProjectUnit?)
     case deployment(of: String, version: UInt64, DeploymentRecord?)
+    case confinement(of: String, Confinement?)
     case volume(VolumeRecord, isStored: Bool)
     /// `VolumeTransfers` decodes these.
     case volumeTransfer(key: [UInt8], value: [UInt8]?)
@@ -74,6 +75,10 @@ package enum ClusterRecord: Equatable, Sendable {
             let parts = name.split(separator: ":")
             guard parts.count == 2, let version = UInt64(parts[1], radix: 16) else { return nil }
             return .deployment(of: String(parts[0]), version: version, .init(stored: value))
+        case .confinements:
+            // A record that cannot be decoded still confines.
+            let record = value.map { Confinement(stored: $0) ?? Confinement() }
+            return name.hasSuffix(":") ? .confinement(of: String(name.dropLast()), record) : nil
         case .volumes:
             return VolumeRecord(key: key, value: value).map { .volume($0, isStored: value != nil) }
                 ?? (rest.contains(UInt8(ascii: "+"))

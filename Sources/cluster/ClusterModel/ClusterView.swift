@@ -26,6 +26,8 @@ package struct ClusterView: Equatable, Sendable {
     package private(set) var projectRevisions: [String: Int64] = [:]
     /// By project and version.
     package var history: [String: [UInt64: DeploymentRecord]] = [:]
+    /// By project.
+    package var confinements: [String: Confinement] = [:]
     package var bans: [String: BanRecord] = [:]
     /// Sorted by key; nil until they have been read.
     package var volumes: [VolumeRecord]?
@@ -113,6 +115,7 @@ package struct ClusterView: Equatable, Sendable {
         case .deployment(let project, let version, let record):
             history[project, default: [:]][version] = record
             if history[project]?.isEmpty == true { history[project] = nil }
+        case .confinement(let project, let record): confinements[project] = record
         case .volume(let record, let isStored): set(record, isStored: isStored)
         case .volumeTransfer(let key, let value): volumeTransfers.apply(key, value)
         case .machine(let name, let record): machines[name] = record
@@ -153,6 +156,7 @@ package struct ClusterView: Equatable, Sendable {
         case .rollingUpdates: rollingUpdates = [:]
         case .projects: (projects, projectUnits, projectRevisions) = ([:], [:], [:])
         case .history: history = [:]
+        case .confinements: confinements = [:]
         case .volumes: (volumes, volumeTransfers, volumeRevisions) = ([], VolumeTransfers(), [:])
         case .services: instances = [:]
         case .machines: machines = [:]

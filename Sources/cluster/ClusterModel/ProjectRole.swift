@@ -15,11 +15,12 @@ package enum ProjectRole {
         ]
         let kinds =
             RecordKind.scheduling + RecordKind.progress
-            + [.volumes, .projects, .history, .pushedImages, .imagePins]
+            + [.volumes, .projects, .history, .pushedImages, .imagePins, .confinements]
         let writable = [SystemKeys.units, SystemKeys.projects, ImageKey.prefix(of: namespace)]
         return kinds.prefixes(of: namespace).map {
             Permission(prefix: $0, writable.contains(where: $0.starts) ? .readWrite : .read)
         } + tickets.map { Permission(prefix: $0 + own, .write) } + [
+            Permission(prefix: SystemKeys.isolation, .read),
             Permission(prefix: SystemKeys.historyUnits + own, .read),
             Permission(prefix: SystemKeys.secrets + own, .readWrite),
         ]

@@ -4,7 +4,7 @@ internal import Wire
 package enum RecordKind: CaseIterable, Sendable {
     case pushedImages, imagePins
     case reports, assignments, units, services, verdicts, machines, marks, jobs, rollingUpdates
-    case projects, history
+    case projects, history, confinements
     case volumes, reboots, updates, provisioning, nodes, health, network
 
     /// What every question about units and machines needs.
@@ -31,6 +31,7 @@ package enum RecordKind: CaseIterable, Sendable {
         case .rollingUpdates: SystemKeys.rollouts
         case .projects: SystemKeys.projects
         case .history: SystemKeys.history
+        case .confinements: SystemKeys.confinements
         case .volumes: SystemKeys.volumes
         case .reboots: SystemKeys.reboots
         case .updates: SystemKeys.updates
@@ -46,7 +47,8 @@ package enum RecordKind: CaseIterable, Sendable {
     package func prefixes(of namespace: String?) -> [[UInt8]] {
         guard let namespace else { return [prefix] }
         switch self {
-        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .history, .volumes:
+        case .units, .reports, .verdicts, .jobs, .rollingUpdates, .projects, .history, .volumes,
+            .confinements:
             return [prefix + "\(namespace):".utf8]
         case .assignments: return []
         case .pushedImages:

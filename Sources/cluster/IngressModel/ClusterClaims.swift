@@ -23,12 +23,15 @@ struct ClusterClaims: Sendable {
     /// Only the files that have changed since the last call are parsed.
     mutating func read(_ view: ClusterView) {
         let earlier = exchange(&parsed, with: [:])
+        let isPermitted = { (claim: DomainClaim) in
+            ConfinedProjects(view).permits(host: claim.domain.host, in: claim.namespace)
+        }
         let files = view.desiredStates.map { unit, desired in
             var previous = desired
             previous.text = view.unfinishedUpdate(of: unit)?.before ?? ""
             return (unit, [desired, previous])
         }
-        stored = claims(of: files, as: "stored", earlier)
+        stored = claims(of: files, as: "stored", earlier).filter(isPermitted)
         let changing = view.projects.filter { [.deploying, .rollingBack].contains($1.phase) }
         let before = changing.flatMap { view.files(ofProject: $0.key, \.before) }
         let wanted = changing.filter { $1.phase == .deploying && $1.hasWrittenUnits }
@@ -43,6 +46,7 @@ struct ClusterClaims: Sendable {
             let names = [claim.domain.host, claim.wildcard].compactMap { $0 }
             return !names.contains { hosts.contains("\($0) \(claim.namespace)") }
         }
+        reserved = reserved.filter(isPermitted)
     }
 
     private mutating func claims(

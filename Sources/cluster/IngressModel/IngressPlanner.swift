@@ -14,7 +14,7 @@ package struct IngressPlanner: Sendable {
     /// Whether a change of this key can change the plan.
     package static func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         switch RecordKind(key: key) {
-        case .units, .rollingUpdates, .projects: true
+        case .units, .rollingUpdates, .projects, .confinements: true
         case .machines, .marks, .nodes: !view.ingress.domains.isEmpty
         case .network:
             key == SystemKeys.ingressHead || key == SystemKeys.ingressSettings

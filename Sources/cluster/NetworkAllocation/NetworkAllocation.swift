@@ -48,7 +48,7 @@ package struct NetworkAllocator: Sendable {
     /// Whether a change of this key can change the plan.
     package static func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         switch RecordKind(key: key) {
-        case .units, .network: true
+        case .units, .network, .confinements: true
         case .projects: view.network.range != nil
         case .services, .machines, .nodes: !view.networkStatuses.isEmpty
         default: false

@@ -12,6 +12,7 @@ struct ServiceAllocation: Sendable {
         var desired: DesiredUnitRecord
         var routes: [(id: ServiceID, route: String)]
         var networks: [String] = []
+        var confinement: Confinement?
     }
 
     private var parsed: [String: Parsed] = [:]
@@ -49,9 +50,11 @@ struct ServiceAllocation: Sendable {
         var networks: [ServiceID: Set<String>] = [:]
         followDeployments(view)
         for (unit, desired) in view.desiredStates.sorted(by: { $0.key < $1.key }) {
+            let confinement = view.confinements[ServiceID.namespace(of: unit)]
             let entry =
-                parsed[unit].flatMap { $0.desired == desired ? $0 : nil }
-                ?? ServiceAllocation.parse(unit, desired)
+                parsed[unit].flatMap {
+                    $0.desired == desired && $0.confinement == confinement ? $0 : nil
+                } ?? ServiceAllocation.parse(unit, desired, confinement)
             current[unit] = entry
             for (id, _) in entry.routes {
                 networks[id, default: []].formUnion(
@@ -78,7 +81,9 @@ struct ServiceAllocation: Sendable {
         for (unit, record) in view.projectUnits
         where active.contains(ServiceID.namespace(of: unit)) {
             guard let name = UnitName(exactly: unit) else { continue }
-            let texts = [record.before?.text, record.wanted?.text].compactMap { $0 }
+            let confinement = view.confinements[ServiceID.namespace(of: unit)]
+            let texts = [record.before?.text, record.wanted?.text].lazy.compactMap { $0 }
+                .filter { confinement?.fault(in: $0, of: name) == nil }
             deploying[unit] =
                 earlier[unit].flatMap { $0.unit == record ? $0 : nil }
                 ?? (record, texts.flatMap { ServiceAllocation.networks($0, of: name) })
@@ -90,10 +95,13 @@ struct ServiceAllocation: Sendable {
         return (named ?? UnitNetworks(namespace: ServiceID.namespace(of: name.description))).names
     }
 
-    private static func parse(_ unit: String, _ desired: DesiredUnitRecord) -> Parsed {
-        guard let name = UnitName(exactly: unit) else {
-            return Parsed(desired: desired, routes: [])
-        }
+    /// A unit that its confinement refuses declares nothing. It could take a route or enter a network.
+    private static func parse(
+        _ unit: String, _ desired: DesiredUnitRecord, _ confinement: Confinement?
+    ) -> Parsed {
+        guard let name = UnitName(exactly: unit),
+            confinement?.fault(in: desired.text, of: name) == nil
+        else { return Parsed(desired: desired, routes: [], confinement: confinement) }
         let services = ServiceSections.declared(in: desired.text, of: name) {
             desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
         }
@@ -103,7 +111,9 @@ struct ServiceAllocation: Sendable {
                 service.labels.first { $0.name == "Route" }?.value ?? ""
             )
         }
-        return Parsed(desired: desired, routes: routes, networks: networks(desired.text, of: name))
+        return Parsed(
+            desired: desired, routes: routes, networks: networks(desired.text, of: name),
+            confinement: confinement)
     }
 
     /// A route stays with the namespace that had it first, so that all machines agree on its service.

@@ -190,6 +190,17 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { ($0.installed, $0.oldProcess, $0.due) = (0, nil, .zero) }
     }
 
+    /// The unit's assignment, if its files have been written for that.
+    package func installedState(of name: String) -> DesiredUnit? {
+        entries[name].flatMap { $0.installed == $0.desired?.hash ? $0.desired : nil }
+    }
+
+    /// Saves the assignment with the next plan, because something that is saved with it has changed.
+    package mutating func saveAgain(_ name: String) {
+        guard entries[name]?.desired != nil else { return }
+        change(name) { $0.isSaveDue = true }
+    }
+
     /// The units last seen neither inactive nor failed.
     package var running: [String] { names.filter { entries[$0]!.state.isRunning } }
 
@@ -603,6 +614,13 @@ package struct Reconciler: Equatable, Sendable {
         if entry.isStartUnsaved {
             entry.isStartUnsaved = false
             actions.append(.save(name, entry.desired))
+            entries[name] = entry
+        }
+        if entry.isSaveDue {
+            entry.isSaveDue = false
+            // Saving clears the marker, without which the unit would be started again.
+            let isTaken = entry.desired?.isStarted == true && entry.startRequest == .known
+            actions += [.save(name, entry.desired)] + (isTaken ? [.taken(name)] : [])
             entries[name] = entry
         }
         if case .answered(let isNoted) = entry.startRequest {

@@ -79,6 +79,8 @@ extension Reconciler {
         var isStopUnsaved = false
         /// Whether it has been started is not in the state directory yet.
         var isStartUnsaved = false
+        /// The saved assignment is out of date in a part that the reconciler does not know.
+        var isSaveDue = false
         /// A start or restart was requested, and systemd has neither begun nor finished it.
         var awaitsJob = false
         /// That request repeats an earlier one, whose job may still be queued.

@@ -63,6 +63,8 @@ package struct Problem: Equatable, Sendable {
         case releaseBehind = "release-behind"
         case updateAlarm = "update-alarm"
         case updateStopped = "update-stopped"
+        case confinementIgnored = "confinement-ignored"
+        case unitRefused = "unit-refused"
         case crashLoop = "crash-loop"
         case unitFailed = "unit-failed"
         case unitPending = "unit-pending"
@@ -148,6 +150,7 @@ package struct Problem: Equatable, Sendable {
         switch subject.kind {
         case .unit, .service, .volume: subject.name.hasPrefix(namespace + ":")
         case .domain: view.ingress.domains[subject.name]?.namespace == namespace
+        case .project: subject.name == namespace
         case .image: true
         case .cluster, .store, .member, .machine, .rollout: false
         }

@@ -44,7 +44,9 @@ extension ClusterView {
         if let outage = store?.outage { return [outage] }
         let reboots = PlannedReboots(self, at: now)
         let webhooks = WebhookKind.allCases.compactMap { $0.finding(in: self) }
-        var units = UnitRules(self, reboots, at: now)
+        let confinements = ConfinementRules(view: self).problems
+        let refusing = confinements.filter { $0.kind == .unitRefused }.map(\.subject.name)
+        var units = UnitRules(self, reboots, refusing: Set(refusing), at: now)
         let all =
             storeFindings(reboots, at: now) + machineFindings(reboots, at: now)
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
@@ -54,6 +56,7 @@ extension ClusterView {
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
             + generationFindings + recoveryFindings + mountFindings
+            + confinements.map { Finding($0) }
             + PatchRules(self, at: now).findings
     }
 

@@ -14,8 +14,13 @@ struct UnitRules {
     /// Unit files are parsed only for units that do not look healthy.
     private var specs: SpecCache
     private var services: ServiceRules
+    /// The projects with units that `ConfinementRules` reports as refused.
+    private let refusing: Set<String>
 
-    init(_ view: ClusterView, _ reboots: PlannedReboots, at now: Instant) {
+    init(
+        _ view: ClusterView, _ reboots: PlannedReboots, refusing: Set<String>, at now: Instant
+    ) {
+        self.refusing = refusing
         (self.view, self.reboots, self.now) = (view, reboots, now)
         conditions = UnitConditions(view)
         specs = SpecCache(view)
@@ -64,7 +69,9 @@ struct UnitRules {
         if isPending, let pending = pending(unit, locations, isRunning: states.contains(.healthy)) {
             found.append(pending)
         }
-        if !isPending, view.locations[unit] == nil, !spec.isJob, !spec.isGlobal {
+        if !isPending, view.locations[unit] == nil, !spec.isJob, !spec.isGlobal,
+            !refusing.contains(String(unit.prefix { $0 != ":" }))
+        {
             found.append(unscheduled(unit))
         }
         guard !spec.isGlobal else { return found }

@@ -55,7 +55,7 @@ package struct ProjectOperations {
             then: onSuccess(else: then) { scope in
                 ClusterReader(
                     ProjectOperations.kinds,
-                    optional: [.services, .volumes, .network, .health] + more,
+                    optional: [.services, .volumes, .network, .health, .confinements] + more,
                     in: scope
                 ).read(with: caller.client, caller.policy, then: finish)
             })

@@ -40,7 +40,9 @@ package struct ProjectController {
         let earlier = exchange(&timers, with: [:])
         guard !active.isEmpty else { return [] }
         let judge = ServiceJudge(view, isLeader: true)
-        let refusals = view.domainRefusals()
+        let refusals = view.domainRefusals().merging(ConfinedProjects(view).deploymentRefusals) {
+            $1
+        }
         return active.compactMap { name, record in
             let key = "\(name)/\(record.id)/\(record.phase)"
             var deployment = Deployment(

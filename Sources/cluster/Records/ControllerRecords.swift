@@ -109,15 +109,16 @@ extension RebootRecord {
 
 extension Controller.Decision {
     /// What it is to the store; nil where that takes more than one word. `time` is in nanoseconds since 1970.
-    /// `machineID` and `grants` are those of an assignment.
-    package func operation(at time: UInt64, machineID: String = "", grants: [VolumeGrant] = [])
-        -> Operation?
-    {
+    /// The other arguments are those of an assignment.
+    package func operation(
+        at time: UInt64, machineID: String = "", grants: [VolumeGrant] = [],
+        confinement: Confinement? = nil
+    ) -> Operation? {
         switch self {
         case .assign(let unit, let machine, let edition, let target):
             let assignment = Assignment(
                 text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts,
-                machineID: machineID, volumes: grants)
+                machineID: machineID, volumes: grants, confinement: confinement)
             return .put(
                 SystemKeys.assignments + Array("\(machine)/\(unit)".utf8), assignment.encoded)
         case .release(let unit, let machine):

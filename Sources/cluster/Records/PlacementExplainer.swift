@@ -7,7 +7,7 @@ internal import Wire
 /// Explains scheduling decisions by running the placement rules against one machine at a time.
 package struct PlacementExplainer {
     /// What it needs beyond `RecordKind.scheduling`.
-    package static let kinds = RecordKind.progress + [.volumes, .health]
+    package static let kinds = RecordKind.progress + [.volumes, .health, .confinements]
 
     private let snapshot: ClusterView
     /// The units assigned to each machine.

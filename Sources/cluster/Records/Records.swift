@@ -38,12 +38,12 @@ extension Assignment {
         return desired
     }
 
-    package init(_ desired: Reconciler.DesiredUnit) {
+    package init(_ desired: Reconciler.DesiredUnit, _ confinement: Confinement? = nil) {
         self.init(
             text: desired.text, target: AssignmentTarget(desired.target),
             restarts: desired.restarts,
             started: desired.isStarted, ended: desired.exitCode != nil,
-            exitCode: desired.exitCode ?? 0)
+            exitCode: desired.exitCode ?? 0, confinement: confinement)
     }
 }
 

@@ -8,6 +8,11 @@ internal import Wire
 extension ClusterView {
     /// Several lines, with control characters escaped.
     package func explanation(of unit: String) -> String {
+        if currentLocations(unit).isEmpty, verdicts[unit] == nil,
+            let refusal = ConfinedProjects(self).refusal(of: unit)
+        {
+            return TerminalText.escape("'\(unit)' is not run: \(refusal)")
+        }
         let lines =
             [
                 [stateSummary(of: unit)], waitDetails(of: unit), jobDetails(of: unit),

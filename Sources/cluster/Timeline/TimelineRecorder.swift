@@ -84,6 +84,8 @@ package struct TimelineRecorder: Sendable {
                 ? (.update, "", nil, patches(PatchRecord(stored: value))) : nil
         case .provisioning(let name, let status): (.configuration, name, nil, configuration(status))
         case .project(let name, let record): (.unit, "", nil, project(name, record))
+        case .confinement(let name, let record):
+            (.configuration, "", nil, confinement(of: name, record, isNew))
         case .volumeTransfer(let key, let value): operation(key, value)
         case .pushedImages, .imagePin, .projectUnit, .deployment, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
@@ -112,6 +114,15 @@ package struct TimelineRecorder: Sendable {
             isWarning: [.rollingBack, .rolledBack].contains(record?.phase))
         fact.news = news
         return [fact]
+    }
+
+    private static func confinement(of project: String, _ record: Confinement?, _ isNew: Bool)
+        -> [Fact]
+    {
+        let change =
+            record == nil
+            ? "is no longer confined" : isNew ? "is confined" : "has new limits or grants"
+        return [Fact("project '\(project)' \(change)", identity: record.map { "\($0.encoded)" })]
     }
 
     /// Standby copies are too frequent for the timeline.

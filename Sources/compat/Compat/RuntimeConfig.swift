@@ -1,6 +1,6 @@
 package import Base
 
-/// The `config.json` of the OCI runtime specification, as podman writes it for a Compose service.
+/// The `config.json` of the OCI runtime specification, as podman writes it.
 package struct RuntimeConfig {
     private let json: JSON
 
@@ -36,6 +36,21 @@ package struct RuntimeConfig {
         guard json["root"]?["readonly"]?.isTrue == true else { return result }
         // `--read-only-tmpfs=false` would also make /dev and /dev/shm read-only.
         return result.changing(["mounts"]) { $0.filter { !RuntimeConfig.isAddedTmpfs($0) } }
+    }
+
+    /// With the source of each mount replaced by what `resolve` returns for it, if that is not nil.
+    package func resolvingSources(_ resolve: (String) -> String?) -> JSON {
+        json.changing(["mounts"]) { mounts in
+            mounts.map { mount in
+                guard var members = mount.members,
+                    let index = members.firstIndex(where: { $0.name == "source" }),
+                    let source = members[index].value.text, source.hasPrefix("/"),
+                    let path = resolve(source)
+                else { return mount }
+                members[index].value = .string(path)
+                return .object(members)
+            }
+        }
     }
 
     /// Those of the Compose file do not copy the image's files.

@@ -62,7 +62,8 @@ final class HealthRunner {
         }
         let start = Loop.clock
         let exec = [ContainerPaths.runtime, "exec", "--cwd=\(container.workingDirectory)"]
-        let words = exec + [container.id] + health.command
+        let limits = container.hasNoNewPrivileges ? ["--no-new-privs"] : []
+        let words = exec + limits + [container.id] + health.command
         Subprocess.probe(words, timeout: health.timeout, on: loop) { [self] failure in
             record(failure, took: Loop.clock.since(start))
         }

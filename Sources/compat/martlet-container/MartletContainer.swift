@@ -23,6 +23,7 @@ enum MartletContainer {
                martlet-container env FILE VARIABLE=SECRET/KEY...
                martlet-container files DIRECTORY SECRET [KEY=PATH...]
                martlet-container ports FILE HOST-PORT:PORT...
+               martlet-container follow-links CONFIG        resolve the mount sources of a config.json
                martlet-container adjust                     make a container's config.json like Docker's
         """
 
@@ -88,6 +89,7 @@ enum MartletContainer {
         case ("env", 2...): try SecretFiles.writeEnvironment(words[0], Array(words[1...]))
         case ("files", 2...): try SecretFiles.writeVolume(words[0], words[1], Array(words[2...]))
         case ("ports", 2...): try writePublications(Array(words[1...]), to: words[0])
+        case ("follow-links", 1): try MountLinks.follow(in: words[0])
         case ("adjust", 0): try ComposeHook.run()
         case ("--help", 0): ThisProcess.print(usage)
         default:

@@ -18,6 +18,12 @@ struct RunningContainer {
         (self.id, self.process, inspection) = (id, process, found)
     }
 
+    /// The runtime does not apply that to a further process by itself.
+    var hasNoNewPrivileges: Bool {
+        let options = inspection["HostConfig"]?["SecurityOpt"]?.items ?? []
+        return options.contains { $0.text == "no-new-privileges" }
+    }
+
     var workingDirectory: String {
         inspection["Config"]?["WorkingDir"]?.text.flatMap { $0.isEmpty ? nil : $0 } ?? "/"
     }

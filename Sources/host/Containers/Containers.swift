@@ -11,6 +11,12 @@ package enum ContainerPaths {
     /// How the names of the temporary volumes begin through which units mount files from an image.
     package static let fileVolumePrefix = "martlet-files-"
     package static let runtime = "/usr/bin/crun"
+    /// It prepares the network of a container with a user namespace, and then runs `runtime`.
+    package static let userNamespaceRuntime = "/usr/lib/martlet/compose/userns/crun"
+    /// The annotation of a container that has a disk limit. Its value is the namespace.
+    package static let quotaAnnotation = "martlet.quota"
+    /// It gives Compose services podman's settings and hooks from services/compose.
+    package static let composeEnvironment = "/usr/lib/martlet/compose/environment"
     package static let helper = "/usr/lib/martlet/bin/martlet-container"
     package static let readiness = "/run/martlet-readiness"
 }

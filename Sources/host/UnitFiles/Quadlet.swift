@@ -44,7 +44,7 @@ package struct Quadlet {
         file.settings.filter { $0.section == "Container" && $0.key == key }.map(\.value)
     }
 
-    private var hasOwnNetwork: Bool {
+    var hasOwnNetwork: Bool {
         file.value("Container", "Pod") == nil
             && !values("Network").contains {
                 ["host", "none"].contains($0) || $0.hasPrefix("container:")
@@ -73,7 +73,7 @@ package struct Quadlet {
             }
     }
 
-    private static func hostPorts(_ publication: String) -> PortRange? {
+    static func hostPorts(_ publication: String) -> PortRange? {
         let host = publication.split(separator: ":", omittingEmptySubsequences: false).dropLast()
             .last
         return host.flatMap {
@@ -195,7 +195,8 @@ package struct Quadlet {
     /// path of martlet-scheduler, if that keeps the writes to relative mounts.
     package func source(
         hostPorts: [String: UInt16], address: UnitAddress? = nil,
-        sources: String = "%t/systemd/martlet/quadlets", scheduler: String? = nil
+        sources: String = "%t/systemd/martlet/quadlets", scheduler: String? = nil,
+        isConfined: Bool = false
     ) -> String {
         // For a port without a host port, podman would choose a second one beside the agent's.
         let allocated = servicePorts.filter { !$0.isPublished }.flatMap { port in
@@ -211,7 +212,7 @@ package struct Quadlet {
             if file.value(section, key) == nil { lines.append((section, "\(key)=\(value)")) }
         }
         let spec = UnitSpec(file, of: name)
-        let container = String(name.stem.map { $0 == "@" ? "-" : ":\\".contains($0) ? "_" : $0 })
+        let container = name.containerName
         addDefault("Container", "ContainerName", container)
         addDefault("Service", "TimeoutStartSec", "15min")
         if spec.image != nil { lines.append(("Container", "Image=${\(UnitSpec.imageVariable)}")) }
@@ -236,6 +237,11 @@ package struct Quadlet {
         if let address { lines.append(("Container", "Network=\(address.network)")) }
         lines = drain(spec, container: container) + lines
         lines += additions(spec, container: container, sources: sources, scheduler: scheduler)
+        lines = UserNamespace(file, of: name, isConfined: isConfined)?.applied(to: lines) ?? lines
+        if isConfined, let project = name.namespace {
+            let quota = "Annotation=\(ContainerPaths.quotaAnnotation)=\(project)"
+            lines += [("Container", "NoNewPrivileges=true"), ("Container", quota)]
+        }
         var (text, current) = ("", "")
         for (section, line) in Quadlet.avoidingDiscovery(lines) {
             if section != current { text += "[\(section)]\n" }

@@ -40,6 +40,12 @@ package enum QuadletWords {
     /// The first line of a service that `restore` has corrected.
     package static let header = "# Written by martlet-scheduler from a Quadlet file.\n"
 
+    /// `restore` would take it out, and so change a word after it has been checked.
+    static func hasFiller(_ value: String) -> Bool {
+        let texts = [value] + UnitWords(value).all.compactMap(\.text)
+        return texts.contains { $0.utf8.contains(filler.utf8) }
+    }
+
     // MARK: Submission
 
     /// Why podman's generator would ignore or garble the setting.

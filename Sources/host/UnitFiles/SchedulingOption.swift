@@ -374,7 +374,7 @@ package struct SchedulingOption: Sendable {
             meaning: """
                 Require the unit to be in this namespace, which is the prefix of its name, as in \
                 'shop:web.service'. A namespace limits who may change the unit. Network= says \
-                what the running unit reaches.
+                what the running unit reaches, and 'martlet compose confine' limits what it may do.
                 """,
             values: "a name of up to \(Limits.word) letters, digits and '-'",
             defaultValue: "none; the unit's name decides", example: "shop"),

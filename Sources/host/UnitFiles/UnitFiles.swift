@@ -21,6 +21,8 @@
 /// - `FileOption` is a value of `File=`, and `FileMount` its content in the unit's text. `SecretMount`
 ///   is a value of `Secret=`. `QuadletAdditions` gets both into the container.
 /// - `FileImage` is a mount of files that are too large for the unit's text.
+/// - `AllowedKeys` decides what a unit of a confined project may have, and `Grant` is an exception.
+///   `UserNamespace` confines its container. `HostCommand` is what a Compose service runs on the machine.
 /// - `Calendar` computes when a scheduled job is due, and `CronSchedule` translates cron's syntax.
 ///
 /// Invariants:

@@ -20,6 +20,7 @@ package enum SystemKeys {
     package static let reboots = key("reboots/")
     package static let volumes = key("volumes/")
     package static let rollouts = key("rollouts/")
+    package static let confinements = key("confined/")
     package static let jobs = key("jobs/")
     /// See proto/volume.proto.
     package static let volumeRevision = key("volumes/+revision")

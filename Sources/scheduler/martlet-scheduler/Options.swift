@@ -37,7 +37,7 @@ struct Options {
             version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true,
             copiesVolumes: !flags.user, keepsMounts: !flags.user,
             architecture: ImageLoad.architecture, takesContainerCalls: !flags.user,
-            takesServiceCalls: true, takesSecretVariables: true)
+            takesServiceCalls: true, confinesUnits: true, takesSecretVariables: true)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

@@ -100,11 +100,10 @@ enum SchedulerManPage {
             changed which unit; see --audit in martlet-store(8).
             """,
             """
-            Namespaces do not isolate running units. A unit file is installed as submitted and \
-            runs as root unless it sets User= itself, and there are no quotas. Anyone who can \
-            submit a unit in any namespace can therefore run code as root on every machine that \
-            runs units, and read the secrets and credentials there. Use namespaces to prevent \
-            mistakes among users who trust each other, not as a security boundary.
+            A unit file is installed as submitted and runs as root unless it sets User= itself. \
+            Anyone who can submit a unit can therefore run code as root on every machine, unless \
+            'martlet compose confine' has confined the namespace. The machines then run only \
+            containers of it, in user namespaces and within its limits.
             """,
         ],
         example: """

@@ -55,9 +55,11 @@ final class AgentHost {
     private func saved(_ name: String) -> SavedUnit {
         var desired = node.notes[name]!.desiredUnit
         if world.scenario.injectedBug == .amnesia { desired.isStarted = false }
-        return SavedUnit(
+        var unit = SavedUnit(
             name, desired, installed: node.systemd.files[name],
             wasStarted: node.systemd.taken.contains(name))
+        unit.confinement = node.notes[name]?.confinement
+        return unit
     }
 
     private func perform(_ effect: Agent.Effect) {
@@ -89,10 +91,10 @@ final class AgentHost {
     private func perform(_ operation: FileOperation) -> [String] {
         let systemd = node.systemd!
         switch operation {
-        case .install(let name, let text): systemd.files[name] = text
+        case .install(let name, let text, _): systemd.files[name] = text
         case .remove(let name): systemd.files[name] = nil
-        case .save(let name, let desired):
-            node.notes[name] = desired.map { Assignment($0) }
+        case .save(let name, let desired, let confinement):
+            node.notes[name] = desired.map { Assignment($0, confinement) }
             systemd.taken.remove(name)
         case .markStarted(let name): systemd.taken.insert(name)
         case .saveLedger(let ledger): node.ledger = ledger

@@ -851,10 +851,14 @@ struct  Martlet__Scheduler__Confinement
    */
   size_t n_grants;
   char **grants;
+  /*
+   * How many containers it may have in the whole cluster. A global unit counts as one.
+   */
+  uint32_t containers;
 };
 #define MARTLET__SCHEDULER__CONFINEMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__confinement__descriptor) \
-    , 0, 0, 0, 0, 0,NULL, 0,NULL }
+    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0 }
 
 
 struct  Martlet__Scheduler__UnitReport

@@ -110,7 +110,7 @@ package struct PermissionOptions: ParsableArguments {
         return shared.map { Permission(prefix: $0, mode == .read ? .read : .readWrite) }
             + [
                 SystemKeys.pushedImages, SystemKeys.imagePins, SystemKeys.history,
-                SystemKeys.historyUnits,
+                SystemKeys.historyUnits, SystemKeys.confinements,
             ].map { Permission(prefix: $0, .read) }
             + schedulers.map { Permission(prefix: $0, .read) } + [
                 Permission(space: .cluster, right: .inspect)

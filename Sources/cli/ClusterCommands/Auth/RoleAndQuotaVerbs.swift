@@ -44,8 +44,8 @@ package struct RoleAddVerb: Verb {
     @Option(
         help: ArgumentHelp(
             "Grant permission to view and manage only the units in this namespace, "
-                + "including their logs and exec. Units can run as root on any machine, so this "
-                + "role is root on the machines and can read every secret.",
+                + "including their logs and exec. Unless 'martlet compose confine' has confined "
+                + "the namespace, this role is root on the machines and can read every secret.",
             valueName: "namespace"))
     package var unitsOf: String?
     @Option(
@@ -70,17 +70,19 @@ package struct RoleAddVerb: Verb {
         }
         answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
-        guard unitsOf != nil else { return }
+        guard let unitsOf, (try? ProjectConfinement(of: unitsOf, session).read()) == nil else {
+            return
+        }
         session.note(
             "warning: role '\(name)' is root on the machines: its units can run as root on a "
-                + "member, and read every secret there. Grant it only to users whom you trust "
-                + "with the whole cluster")
+                + "member, and read every secret there. To prevent that, run "
+                + "'martlet compose confine \(unitsOf)'")
     }
 }
 
 extension CommandContext {
     /// Returns the role as it is after the last permission.
-    fileprivate func grant(
+    func grant(
         _ permissions: [Permission], to role: String
     ) throws(CommandError) -> RoleResponse {
         var answer = RoleResponse()

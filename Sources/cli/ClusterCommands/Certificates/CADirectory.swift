@@ -30,11 +30,18 @@ struct CADirectory {
     func issue(
         _ subject: Issuer.Subject, as name: String, days: Int?, from now: Int64
     ) throws(CommandError) -> Issued {
-        if let fault = subject.fault { throw .usage(fault) }
+        let signed = try sign(subject, days: days, orElse: Limits.certificateDays, from: now)
         guard !name.contains("/") else { throw .usage("the name must not contain '/'") }
+        return try write(name, signed.certificate, signed.key)
+    }
+
+    /// The same without files.
+    func sign(_ subject: Issuer.Subject, days: Int?, orElse usual: Int, from now: Int64)
+        throws(CommandError) -> CertifiedKey
+    {
+        if let fault = subject.fault { throw .usage(fault) }
         let issuer = try issuer()
-        let papers = issuer.issue(subject, try validity(issuer.certificate, days, now))
-        return try write(name, papers.certificate, papers.key)
+        return issuer.issue(subject, try validity(issuer.certificate, days, usual, now))
     }
 
     var crlPath: String { "\(path)/ca.crl" }
@@ -56,7 +63,7 @@ struct CADirectory {
     }
 
     private func validity(
-        _ authority: Certificate, _ days: Int?, _ now: Int64
+        _ authority: Certificate, _ days: Int?, _ usual: Int, _ now: Int64
     ) throws(CommandError) -> Issuer.Validity {
         let end = authority.notAfter
         guard now < end else {
@@ -64,7 +71,7 @@ struct CADirectory {
                 "the CA '\(caPath)' expired on \(Day.text(end)); create a new one with "
                     + "'martlet cert ca'")
         }
-        let wanted = Validity.of(days ?? Limits.certificateDays, from: now)
+        let wanted = Validity.of(days ?? usual, from: now)
         guard wanted.to > end else { return wanted }
         guard days == nil else {
             throw .usage(

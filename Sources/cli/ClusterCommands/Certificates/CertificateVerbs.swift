@@ -37,12 +37,12 @@ package struct CertificateOptions: ParsableArguments {
     func issue(
         _ subject: Issuer.Subject, as name: String
     ) throws(CommandError) -> CADirectory.Issued {
-        if let days { try check(days) }
+        if let days { try check(days: days) }
         return try CADirectory(path: dir).issue(subject, as: name, days: days, from: Validity.now)
     }
 }
 
-private func check(_ days: Int) throws(CommandError) {
+func check(days: Int) throws(CommandError) {
     guard (1...TLS::Limits.days).contains(days) else {
         throw .usage("--days must be from 1 to \(TLS::Limits.days)")
     }
@@ -87,7 +87,7 @@ package struct CertAuthorityVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try check(days)
+        try check(days: days)
         let validity = Validity.of(days, from: Validity.now)
         session.print(try CADirectory(path: dir).createCA(named: name, validity))
     }

@@ -43,6 +43,18 @@ package struct ClientConfig: Equatable {
         return try Self(path: path)
     }
 
+    /// A command that is meant for a deployer would otherwise run as the file's user without a word.
+    static func ignoredCredential(_ reach: GlobalOptions, _ environment: [String: String])
+        -> String?
+    {
+        let isSet = { environment[$0]?.isEmpty == false }
+        guard isSet(PackedCredential.variable), isSet("MARTLET_CONFIG"), reach.config == nil,
+            reach.context == nil
+        else { return nil }
+        return
+            "warning: \(PackedCredential.variable) is not used, because MARTLET_CONFIG is set too"
+    }
+
     private init(_ credential: PackedCredential) {
         (self.credential, path, store) = (credential, PackedCredential.variable, credential.store)
         (ca, certificate, key) = PackedCredential.names

@@ -1738,6 +1738,8 @@ package struct Confinement: WireMessage {
     package var domains: [String]
     /// The exceptions from the list of allowed keys, such as "port=25".
     package var grants: [String]
+    /// How many containers it may have in the whole cluster. A global unit counts as one.
+    package var containers: UInt32
 
     package init() { self.init(memory: 0) }
 
@@ -1747,7 +1749,8 @@ package struct Confinement: WireMessage {
         disk: UInt64 = 0,
         processes: UInt32 = 0,
         domains: [String] = [],
-        grants: [String] = []
+        grants: [String] = [],
+        containers: UInt32 = 0
     ) {
         self.memory = memory
         self.cpu = cpu
@@ -1755,6 +1758,7 @@ package struct Confinement: WireMessage {
         self.processes = processes
         self.domains = domains
         self.grants = grants
+        self.containers = containers
     }
 }
 
@@ -1782,6 +1786,7 @@ extension Confinement: @unsafe Packed {
         processes = unsafe raw.processes
         domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
         grants = unsafe Array(unpacking: raw.grants, raw.n_grants)
+        containers = unsafe raw.containers
     }
 
     package func pack(into raw: inout Martlet__Scheduler__Confinement, _ arena: MessageArena) {
@@ -1793,6 +1798,7 @@ extension Confinement: @unsafe Packed {
         unsafe raw.domains = arena.copy(domains)
         unsafe raw.n_grants = grants.count
         unsafe raw.grants = arena.copy(grants)
+        unsafe raw.containers = containers
     }
 }
 

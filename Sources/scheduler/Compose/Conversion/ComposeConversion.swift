@@ -21,6 +21,8 @@ package struct ComposeConversion: Equatable, Sendable {
         package var mountsImages = true
         /// The reference of each `LocalImage` that was pushed, by its path.
         package var fileImages: [String: String] = [:]
+        /// Nil unless the project is confined.
+        package var allowedKeys: AllowedKeys?
 
         package init(
             images: [String: ServiceImage] = [:], secrets: [String: String] = [:],

@@ -1,13 +1,13 @@
+internal import Containers
+
 /// What Docker gives to every container, and podman does not.
 extension ServiceConverter {
-    /// The package installs it from services/compose, with podman's settings and hooks.
-    private static let environment = "/usr/lib/martlet/compose/environment"
     private static let networkSysctls = [
         ("net.ipv4.ip_unprivileged_port_start", "0"), ("net.ipv4.ping_group_range", "0 2147483647"),
     ]
 
     func addDockerDefaults() throws {
-        add("Service", "EnvironmentFile", "-\(ServiceConverter.environment)", node)
+        add("Service", "EnvironmentFile", "-\(ContainerPaths.composeEnvironment)", node)
         // With `--passwd=false`, checks and `exec` would have an empty HOME.
         if let user = node["user"], let id = UInt32(try user.text().fields(":")[0]), id != 0 {
             note(

@@ -133,7 +133,7 @@ extension ServiceConverter {
     // MARK: Privileges
 
     func convertSecurity() throws {
-        if try node.flag("privileged") { pass("--privileged", node) }
+        if try node.flag("privileged") { pass("--privileged", node["privileged"] ?? node) }
         if try node.flag("read_only") { add("Container", "ReadOnly", "true", node) }
         let added = try node.items("cap_add").map { try $0.text() }
         for item in try node.items("cap_drop") where !added.contains(try item.text()) {

@@ -78,6 +78,7 @@ final class ServiceConverter {
         if let fault = submission.faults.first {
             throw fail(fault.message, at: origin(fault)?.place ?? node.place)
         }
+        try checkConfinement(of: text, as: name)
         // The attached files have had their warnings.
         for warning in submission.warnings where warning.line <= lines.count {
             let line = origin(warning)
@@ -85,6 +86,23 @@ final class ServiceConverter {
             context.messages.warn(about(warning.message), at: line?.place ?? node.place)
         }
         return text
+    }
+
+    /// The machines check again. This only gives the refusals early, and in the terms of the file.
+    private func checkConfinement(of text: String, as name: UnitName) throws {
+        guard let allowed = context.inputs.allowedKeys else { return }
+        let (lines, refusals) = (unit.lines, allowed.refusals(in: UnitFile(text), of: name))
+        var needs: [AllowedKeys.Need?] = []
+        let errors = refusals.flatMap { refusal -> [ComposeMessage] in
+            guard !needs.contains(refusal.need) else { return [] }
+            needs.append(refusal.need)
+            let line = lines.indices.contains(refusal.line - 1) ? lines[refusal.line - 1] : nil
+            let origin = line?.isStrict == true ? "x-martlet" : line?.origin
+            let key = origin.flatMap { $0 == node.key ? nil : "this value of '\($0)'" }
+            return fail(allowed.message(refusal, subject: key), at: line?.place ?? node.place)
+                .messages
+        }
+        guard errors.isEmpty else { throw ComposeError(messages: errors) }
     }
 
     // MARK: Messages
@@ -108,7 +126,7 @@ final class ServiceConverter {
 
     /// `value` is in the syntax of unit files.
     func add(_ section: String, _ key: String, _ value: String, _ origin: Node) {
-        unit.add(section, key, value, at: origin.place)
+        unit.add(section, key, value, at: origin.place, from: origin.key)
     }
 
     /// Passes a word to `podman run`.
@@ -131,9 +149,10 @@ final class ServiceConverter {
         }
     }
 
-    /// Adds a command of the machine to `[Service]`.
-    func run(_ key: String, _ words: [String], _ origin: Node) {
-        add("Service", key, words.map(UnitText.word).joined(separator: " "), origin)
+    /// Runs a command on the machine before the container starts.
+    func run(_ command: HostCommand, _ origin: Node) {
+        let words = command.words.map(UnitText.word)
+        add("Service", "ExecStartPre", words.joined(separator: " "), origin)
     }
 
     func unitName(of label: String, isTemplate: Bool = false) throws -> UnitName {

@@ -9,9 +9,6 @@ extension ServiceConverter {
     ]
     private static let systemPaths = ["/etc", "/usr", "/lib", "/bin", "/sbin", "/boot"]
     private static let writablePaths = ["etc", "home", "media", "mnt", "opt", "root", "srv", "var"]
-    /// Below it are the paths that the read-only root cannot have. It must never change.
-    private static let substitutes = "/var/host"
-    private static let links = "/run/martlet-paths"
     private static let fileSuffixes = """
         cfg cnf conf config crt env hcl hjson html ini js json key php pem properties py rb sh sql
         template tmpl toml ts txt xml yaml yml
@@ -101,19 +98,15 @@ extension ServiceConverter {
             guard !externalVolumes.contains(volume) else { return }
             externalVolumes.append(volume)
             note("it starts only where the external volume '\(volume)' exists", definition)
-            // Without this check, podman would create the volume and the service would start empty.
-            return run(
-                "ExecStartPre",
-                ["/usr/bin/podman", "volume", "inspect", "--format={{.Name}}", volume], definition)
+            return run(.requireVolume(volume), definition)
         }
         let options = try definition.entries("driver_opts").map {
-            "--opt=\($0.key)=\(try $0.value.text())"
+            "\($0.key)=\(try $0.value.text())"
         }
         guard !options.isEmpty else { return }
         run(
-            "ExecStartPre",
-            ["/usr/bin/podman", "volume", "create", "--ignore"] + options.sorted() + [volume],
-            definition)
+            .createVolume(volume, options: options.sorted()),
+            definition["driver_opts"] ?? definition)
         if let type = definition["driver_opts"]?["type"], type.scalar != "tmpfs" {
             warn(
                 "the volume '\(volume)' needs machines that can mount '\(try type.text())'; "
@@ -168,17 +161,12 @@ extension ServiceConverter {
     private func keep(file path: String, in directory: String, _ mount: Mount) -> String {
         // The file is missing only after its volume was abandoned. The directory is root's alone, so
         // the new one can be open to any user of the container, but Traefik refuses that.
-        let (file, mode) = (
-            "/var/lib/\(directory)/\(RelativeMount.fileName)",
-            Path.name(path) == "acme.json" ? "600" : "666"
-        )
         add("Service", "StateDirectory", directory, mount.node)
         add("Service", "StateDirectoryMode", "0700", mount.node)
         run(
-            "ExecStartPre",
-            ["/bin/sh", "-c", "test -e \(file) || install -m \(mode) /dev/null \(file)"], mount.node
+            .createFile(directory: directory, isPrivate: Path.name(path) == "acme.json"), mount.node
         )
-        return file
+        return HostCommand.file(in: directory)
     }
 
     private func attach(_ tree: FileTree, at target: String, _ mount: Mount) throws {
@@ -256,36 +244,22 @@ extension ServiceConverter {
         {
             return link(toReadOnlyRoot: path, creates: creates, mount.node)
         }
-        if creates {
-            run(
-                "ExecStartPre", ["/bin/sh", "-c", "test -e \"$0\" || mkdir -p \"$0\"", path],
-                mount.node)
-        }
+        if creates { run(.createFolder(path), mount.node) }
         return path
     }
 
     /// Only the machine can tell whether it has the path or can create it, as one with the Debian
-    /// package can. It links to that or to the substitute. A substitute that exists has data, and wins.
+    /// package can. Returns the link to mount.
     private func link(toReadOnlyRoot path: String, creates: Bool, _ origin: Node) -> String {
-        let substitute = ServiceConverter.substitutes + path
-        let link = "\(ServiceConverter.links)/\(Hex.id(Hash64.of(Array(path.utf8))))"
-        let isUsable =
-            creates ? #"{ test -e "$0" || mkdir -p "$0" 2>/dev/null; }"# : #"test -e "$0""#
-        let steps = [
-            #"if test ! -e "$1" && \#(isUsable); then set -- "$0" "$2"; "#
-                + (creates ? #"else test -e "$1" || mkdir -p "$1"; fi"# : "fi"),
-            "mkdir -p \(ServiceConverter.links)", #"ln -sfT "$1" "$2""#,
-        ]
-        run(
-            "ExecStartPre",
-            ["/bin/sh", "-c", steps.joined(separator: " && "), path, substitute, link], origin)
+        let substitute = HostCommand.substitute(for: path)
+        run(.link(path, creates: creates), origin)
         let fact = "where the machine lacks '\(path)' and cannot create it, as on Martlet's image, "
         if creates {
             note(fact + "it is kept in '\(substitute)'", origin)
         } else {
             warn(fact + "put it at '\(substitute)'", origin)
         }
-        return link
+        return HostCommand.link(to: path)
     }
 
     private func keep(withHostPath path: String, _ mount: Mount) {

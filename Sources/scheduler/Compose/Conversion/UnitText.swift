@@ -7,6 +7,8 @@ struct UnitText {
         var place: Place
         /// A warning about it is an error, as for what the user has written in `x-martlet`.
         var isStrict = false
+        /// The key of the Compose file.
+        var origin: String?
     }
 
     private var sections: [(title: String, lines: [Line])] = [
@@ -16,12 +18,13 @@ struct UnitText {
 
     /// `value` is in the syntax of unit files.
     mutating func add(
-        _ section: String, _ key: String, _ value: String, at place: Place, isStrict: Bool = false
+        _ section: String, _ key: String, _ value: String, at place: Place, isStrict: Bool = false,
+        from origin: String? = nil
     ) {
         let index = sections.firstIndex { $0.title == section } ?? sections.count
         if index == sections.count { sections.append((section, [])) }
         sections[index].lines.append(
-            Line(text: "\(key)=\(value)", place: place, isStrict: isStrict))
+            Line(text: "\(key)=\(value)", place: place, isStrict: isStrict, origin: origin))
     }
 
     /// Every line of the file, with `[X-Martlet]` last.

@@ -24,6 +24,7 @@ package struct Agent: Core {
     var reconciler = Reconciler()
     var fence: Fence
     var assignments = Assignments()
+    var confinements = UnitConfinements()
     var jobs = UnitJobs()
     var reports = UnitReports()
     var connection = Connection.closed(retry: .never)
@@ -134,6 +135,7 @@ package struct Agent: Core {
 
     private mutating func start(_ saved: [SavedUnit], at now: Instant) {
         for unit in saved {
+            confinements.records[unit.name] = unit.confinement
             if unit.isUpgraded { reconciler.requireReload() }
             reconciler.remember(
                 unit.name, unit.desired, installed: unit.installed, wasTransient: unit.wasTransient,
@@ -227,14 +229,14 @@ package struct Agent: Core {
             handleSecret(result, of: unit, at: now)
         case (.findImage(let unit, _), _), (.saveImage(_, let unit, _), _):
             handleImage(result, of: unit, at: now)
-        case (.install(let unit, _), .done(let links)):
+        case (.install(let unit, _, _), .done(let links)):
             for link in links {
                 effects.log(
                     .warning,
                     "cannot create the [Install] link '\(link)' of '\(unit)': the name is in use")
             }
-        case (.install(let unit, _), .failed(let reason)),
-            (.save(let unit, _), .failed(let reason)):
+        case (.install(let unit, _, _), .failed(let reason)),
+            (.save(let unit, _, _), .failed(let reason)):
             effects.log(.error, "cannot write the files of '\(unit)': \(reason)")
             reconciler.answered(unit, "cannot write the unit's files: \(reason)", at: now)
             planSoon()
@@ -255,11 +257,14 @@ package struct Agent: Core {
 
     private mutating func perform(_ action: Reconciler.Action, at time: Time) {
         switch action {
-        case .install(let unit, let text): effects.append(.file(.install(unit, text: text)))
+        case .install(let unit, let text):
+            effects.append(.file(.install(unit, text: text, confinements.records[unit])))
         case .remove(let unit):
             jobs.forget(unit)
             effects += [.file(.remove(unit)), .bus(.resetFailed(unit))]
-        case .save(let unit, let desired): effects.append(.file(.save(unit, desired)))
+        case .save(let unit, let desired):
+            if desired == nil { confinements.records[unit] = nil }
+            effects.append(.file(.save(unit, desired, confinements.records[unit])))
         case .taken(let unit): effects.append(.file(.markStarted(unit)))
         case .reload: effects.append(.bus(.reload(.units)))
         case .start(let unit): prepareStart(.start, unit, at: time.now)
@@ -275,6 +280,7 @@ package struct Agent: Core {
     }
 
     mutating func publish(_ report: UnitReport?, of unit: String) {
+        let report = confinements.refusals[unit] ?? report
         effects.append(.publish(SystemKeys.report(of: unit, by: machine), report?.encoded))
     }
 }

@@ -101,6 +101,7 @@ package struct SavedUnit: Equatable, Sendable {
     package var wasTransient = false
     /// Its files were converted from those of an earlier release, and systemd has not read them.
     package var isUpgraded = false
+    package var confinement: Confinement?
 
     package init(
         _ name: String, _ desired: Reconciler.DesiredUnit, installed: String?, wasStarted: Bool
@@ -114,10 +115,10 @@ package struct SavedUnit: Equatable, Sendable {
 
 package enum FileOperation: Equatable, Sendable {
     /// Its result lists the `[Install]` links whose names are in use.
-    case install(String, text: String)
+    case install(String, text: String, Confinement?)
     case remove(String)
     /// Saves the assignment (nil deletes it), and deletes the unit's start marker.
-    case save(String, Reconciler.DesiredUnit?)
+    case save(String, Reconciler.DesiredUnit?, Confinement?)
     case markStarted(String)
     /// Its result lists the host's own unit with this name, if there is one.
     case findHostUnit(String)

@@ -9,7 +9,7 @@ internal import Wire
 struct Assignments {
     /// New units whose names have yet to be compared with those of the host's own units.
     var unchecked: [String: (assignment: Assignment, isFromSnapshot: Bool)] = [:]
-    /// Units whose names conflict with the host's.
+    /// Units whose names conflict with the host's, or that break their confinement.
     var rejected: Set<String> = []
     /// Removals that could not be confirmed to the store, oldest first.
     var retries: [(unit: String, due: Instant)] = []
@@ -67,7 +67,7 @@ extension Agent {
     }
 
     private mutating func remove(_ name: String) {
-        assignments.unchecked[name] = nil
+        (assignments.unchecked[name], confinements.refusals[name]) = (nil, nil)
         if assignments.rejected.remove(name) != nil { publish(nil, of: name) }
         reconciler.missing(name)
     }
@@ -87,6 +87,7 @@ extension Agent {
                 "ignoring the assignment of '\(name)': its data is on an earlier machine of this name"
             )
         }
+        guard !refuses(assignment, of: name) else { return }
         guard reconciler.runtimeOptions(of: name) == nil else {
             return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
         }
@@ -108,16 +109,17 @@ extension Agent {
         }
         let reason =
             "the name conflicts with the machine's own unit '\(hostUnit)'; rename your unit"
-        effects.log(.warning, "rejected '\(name)': \(reason)")
-        assignments.rejected.insert(name)
-        let report = UnitReport(
-            active: "failed", sub: "refused", hash: assignment.desiredUnit.hash, trouble: reason,
-            hopeless: true, restarts: assignment.restarts)
-        publish(report, of: name)
+        reject(name, assignment, because: reason)
     }
 
-    private mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool)
-    {
+    mutating func reject(_ name: String, _ assignment: Assignment, because reason: String) {
+        effects.log(.warning, "rejected '\(name)': \(reason)")
+        assignments.rejected.insert(name)
+        publish(UnitReport(refusing: assignment, because: reason), of: name)
+    }
+
+    mutating func setDesired(_ name: String, _ assignment: Assignment, isFromSnapshot: Bool) {
+        acceptConfinement(of: assignment, for: name)
         if let pull = jobs.pending[name]?.pull,
             assignment.target != .running
                 || RuntimeOptions(assignment.text, of: name).images != pull.images

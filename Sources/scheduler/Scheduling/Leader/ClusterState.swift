@@ -14,6 +14,7 @@ struct ClusterState {
     var monitor: LostMachineMonitor
     var auditor = Auditor()
     var grants = GrantTable()
+    var confined = ConfinedUnits()
     /// The prefixes whose snapshot has not arrived.
     private(set) var unread = Set(Dispatcher.prefixes)
     private(set) var records: [String: MachineRecord] = [:]
@@ -40,7 +41,12 @@ struct ClusterState {
             case .rollingUpdate(let unit, let record?)?:
                 controller.remember(update: record.note, of: unit)
             case .job(let unit, let record?)?: controller.remember(record.progress, of: unit)
-            case let record: apply(record, pair, isStored: true, at: now, &effects)
+            case .confinement(let project, let record)?: confined.records[project] = record
+            case let record:
+                if case .assignment(let unit, _, _)? = record, unit.contains(":") {
+                    confined.remember(assignment: pair)
+                }
+                apply(record, pair, isStored: true, at: now, &effects)
             }
         }
     }
@@ -100,7 +106,8 @@ struct ClusterState {
         case .assign(let unit, let machine, _, _):
             return decision.operation(
                 at: time, machineID: controller.placement.requiredID(of: machine, for: unit),
-                grants: grants.grants(of: unit, on: machine, transfers))
+                grants: grants.grants(of: unit, on: machine, transfers),
+                confinement: confined.record(of: unit))
         case .bind(let binding):
             let record = grants.record(for: binding, at: time, records)
             return .put(record.key, record.encoded)
@@ -146,11 +153,25 @@ struct ClusterState {
                 .warning, "cannot decode the record of unit '\(text)'; leaving the unit unchanged")
             return controller.set(unclear: name)
         }
+        if let refusal = confined.admit(desired, as: name) {
+            effects.log(.warning, "refusing '\(text)': \(refusal)")
+            return controller.set(unclear: name)
+        }
+        setAdmitted(name, desired, at: now, &effects)
+        for (other, desired) in confined.waitingUnits(beside: name)
+        where confined.admit(desired, as: other) == nil {
+            setAdmitted(other, desired, at: now, &effects)
+        }
+    }
+
+    private mutating func setAdmitted(
+        _ name: UnitName, _ desired: DesiredUnitRecord?, at now: Instant, _ effects: inout Effects
+    ) {
         guard let fault = controller.set(unit: name, desired?.controllerState, at: now) else {
             return
         }
         effects.log(
-            .warning, "invalid unit file for '\(text)': \(fault); leaving the unit unchanged")
+            .warning, "invalid unit file for '\(name)': \(fault); leaving the unit unchanged")
     }
 
     /// Compares a machine's assignments with the cache. Returns whether any had to be corrected.

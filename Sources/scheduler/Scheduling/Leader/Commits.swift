@@ -40,7 +40,9 @@ extension Dispatcher {
         for decision in decisions { prepare(decision) }
         let (marks, conditions) = (state.markRevisions, [leadership, state.volumeCondition])
         let batches = Batch.batches(decisions, at: time.wall) { state.operation(for: $0, at: $1) }
-        commits.queue = ArraySlice(batches.map { $0.request(conditions, marks: marks) })
+        let corrections = state.confined.takeCorrections(while: leadership)
+        commits.queue = ArraySlice(
+            corrections + batches.map { $0.request(conditions, marks: marks) })
         commitNext()
         state.auditor.start(at: time.now)
     }

@@ -64,7 +64,7 @@ package struct Dispatcher: Core {
     package static let prefixes = [
         SystemKeys.machines, SystemKeys.machineMarks, SystemKeys.assignments, SystemKeys.reports,
         SystemKeys.pendingReasons, SystemKeys.rollouts, SystemKeys.jobs, SystemKeys.reboots,
-        SystemKeys.volumes, SystemKeys.units,
+        SystemKeys.volumes, SystemKeys.confinements, SystemKeys.units,
     ]
 
     private let machine: String
@@ -230,6 +230,7 @@ package struct Dispatcher: Core {
             if state.unread == [SystemKeys.units] {
                 effects.append(.store(.watch(SystemKeys.units)))
             }
+        case .changes where prefix == SystemKeys.confinements: return reload()
         case .changes(let events):
             for event in events {
                 guard let pair = event.kv else { continue }

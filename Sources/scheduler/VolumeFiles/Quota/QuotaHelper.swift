@@ -1,4 +1,5 @@
 internal import Base
+internal import Containers
 internal import Daemon
 internal import Glibc
 internal import Usage
@@ -6,11 +7,9 @@ internal import Wire
 
 /// Applies the disk limit in the slice of a confined namespace.
 ///
-/// `quota container` is podman's hook for the containers with `annotation`, and runs before their
+/// `quota container` is podman's hook for the containers of confined units, and runs before their
 /// program does. `quota limit NAMESPACE` applies a limit that has changed.
 package enum QuotaHelper {
-    /// Its value is the namespace.
-    package static let annotation = "martlet.quota"
     /// The exit code of `limit` on a machine without project quotas.
     package static let unsupported: Int32 = 3
 
@@ -47,7 +46,7 @@ package enum QuotaHelper {
         let state = try JSON(parsing: FileDescriptor(borrowing: 0).readAll(limit: 16 << 20))
         let path = (state["bundle"]?.text ?? "") + "/config.json"
         let configuration = try JSON(parsing: SmallFile.read(path, limit: 16 << 20))
-        guard let namespace = configuration["annotations"]?[annotation]?.text,
+        guard let namespace = configuration["annotations"]?[ContainerPaths.quotaAnnotation]?.text,
             !namespace.contains("/")
         else { throw VolumeFailure("the container names no namespace") }
         _ = try apply(to: namespace) {

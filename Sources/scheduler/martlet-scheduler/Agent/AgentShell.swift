@@ -193,14 +193,14 @@ final class AgentShell {
 
     private func perform(_ operation: FileOperation) -> FileResult {
         memoryTrimmer.postpone()
-        if case .install(let unit, let text) = operation {
+        if case .install(let unit, let text, _) = operation {
             track(unit, text: text)
             let used = volumeSampler.volumes[unit] ?? []
             if let reason = volumes.departures.obstacle(to: unit, using: used) {
                 return .failed(reason)
             }
         }
-        if case .save(let unit, nil) = operation { track(unit, text: nil) }
+        if case .save(let unit, nil, _) = operation { track(unit, text: nil) }
         do {
             return .done(try installer.perform(operation, options))
         } catch {

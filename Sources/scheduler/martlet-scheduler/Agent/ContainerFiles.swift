@@ -18,6 +18,9 @@ struct ContainerFiles {
     /// Nil for a user's scheduler, which cannot read what containers write.
     private let scheduler: String?
 
+    /// The last line of a confined unit's service.
+    private static let confinedMark = "\n# This unit is confined.\n"
+
     init(_ options: Options, runtimeDirectory: String) throws(SmallFile.Fault) {
         units = options.units
         scheduler = options.owner == .user ? nil : SchedulerPrograms.own
@@ -38,13 +41,25 @@ struct ContainerFiles {
 
     func source(of name: String) -> String? { UnitInstaller.text(at: "\(sources)/\(name)") }
 
+    func isConfined(_ name: String) -> Bool {
+        UnitInstaller.text(at: "\(units)/\(name)")?.hasSuffix(ContainerFiles.confinedMark) == true
+    }
+
     /// Writes the drop-in, and passes the text for systemd to `write`.
-    func install(_ name: String, _ text: String, write: (String) throws -> Void) throws {
+    func install(_ name: String, _ text: String, isConfined: Bool, write: (String) throws -> Void)
+        throws
+    {
         let (unit, file) = (try UnitName(name), UnitFile(text))
         let current = currentPorts(of: name)
         try releasePorts(of: name)
         let isTaken = { (port: UInt16) in FileStamp(of: "\(ports)/\(port)") != nil }
         let (spec, address) = (UnitSpec(file, of: unit), try addresses.assign(to: unit, file))
+        // Its service would take that port of the machine, which may be SSH's.
+        if isConfined, address == nil, let port = spec.optionalPorts.first {
+            throw QuadletGenerator.Failure(
+                description: "a confined unit needs the container network for its port \(port), "
+                    + "and this machine is not on it")
+        }
         try addresses.open(spec.publicPorts, of: name)
         try addresses.join(spec.networks, name)
         guard
@@ -68,8 +83,10 @@ struct ContainerFiles {
             return try SmallFile.remove("\(sources)/\(name)")
         }
         let source = quadlet.source(
-            hostPorts: hostPorts.ports, address: address, sources: sources, scheduler: scheduler)
-        try write(try generator.service(from: source, for: unit))
+            hostPorts: hostPorts.ports, address: address, sources: sources, scheduler: scheduler,
+            isConfined: isConfined)
+        let mark = isConfined ? ContainerFiles.confinedMark : ""
+        try write(try generator.service(from: source, for: unit) + mark)
         try SmallFile.replace("\(sources)/\(name)", Array(text.utf8))
     }
 

@@ -16,7 +16,7 @@ extension UnitInstaller {
                 log.warning("ignoring the saved assignment of '\(name)': cannot read it")
                 continue
             }
-            var isUpgraded = try upgrade(name, desired)
+            var isUpgraded = try upgrade(name, desired, assignment?.confinement)
             do {
                 if try containers.regenerate(name) { isUpgraded = true }
             } catch {
@@ -24,6 +24,11 @@ extension UnitInstaller {
             }
             var unit = SavedUnit(
                 name, desired, installed: installed(name), wasStarted: wasStarted(name))
+            unit.confinement = assignment?.confinement
+            // The last process may have ended between saving the confinement and applying it.
+            if unit.installed != nil, containers.isConfined(name) != (unit.confinement != nil) {
+                unit.installed = ""
+            }
             unit.wasTransient = wasTransient(name)
             unit.isUpgraded = isUpgraded
             units.append(unit)
@@ -33,9 +38,11 @@ extension UnitInstaller {
 
     func perform(_ operation: FileOperation, _ options: Options) throws -> [String] {
         switch operation {
-        case .install(let name, let text): return try install(name, text)
+        case .install(let name, let text, let confinement):
+            return try install(name, text, confinement)
         case .remove(let name): try remove(name)
-        case .save(let name, let desired): try saveAssignment(name, desired)
+        case .save(let name, let desired, let confinement):
+            try saveAssignment(name, desired.map { Assignment($0, confinement) })
         case .markStarted(let name): try markStarted(name)
         case .findHostUnit(let name): return hostUnit(of: name).map { [$0] } ?? []
         case .writeSecret(let secret, let unit, let value): try writeSecret(secret, of: unit, value)

@@ -57,10 +57,10 @@ struct UnitInstaller {
         }
     }
 
-    func saveAssignment(_ name: String, _ order: Reconciler.DesiredUnit?) throws(SmallFile.Fault) {
+    func saveAssignment(_ name: String, _ assignment: Assignment?) throws(SmallFile.Fault) {
         try forgetStart(name)
-        guard let order else { return try SmallFile.remove("\(stateDirectory)/\(name)") }
-        try SmallFile.replace("\(stateDirectory)/\(name)", Assignment(order).encoded, mode: 0o600)
+        guard let assignment else { return try SmallFile.remove("\(stateDirectory)/\(name)") }
+        try SmallFile.replace("\(stateDirectory)/\(name)", assignment.encoded, mode: 0o600)
     }
 
     /// Records, until the next reboot, that systemd has accepted the unit's start job.
@@ -104,7 +104,7 @@ struct UnitInstaller {
     /// The file comes last, so that an interrupted installation is repeated.
     /// Returns the links that were not made because their name is taken.
     @discardableResult
-    func install(_ name: String, _ text: String) throws -> [String] {
+    func install(_ name: String, _ text: String, _ confinement: Confinement?) throws -> [String] {
         let terms = RuntimeOptions(text, of: name)
         // An exclusive unit starts only with its claim, never because another unit wants it.
         let wanted = terms.isExclusive ? [] : InstallLink.all(in: text, of: name)
@@ -119,12 +119,12 @@ struct UnitInstaller {
         try writeCredentials(of: name, spec.secretMounts)
         try forgetSecrets(of: name, except: spec)
         if !isUser { try CensusUnit(for: name, in: units).install(text) }
-        try slices?.install(UnitName(name), UnitFile(text), nil)
+        try slices?.install(UnitName(name), UnitFile(text), confinement)
         try ledger.require(terms.volumes, for: name)
         if hasTransientFile(name) {
             try SmallFile.replace("\(transient)/\(name)", Array(text.utf8))
         }
-        try containers.install(name, text) {
+        try containers.install(name, text, isConfined: confinement != nil) {
             try SmallFile.replace("\(units)/\(name)", Array($0.utf8))
         }
         return refused
@@ -182,7 +182,9 @@ struct UnitInstaller {
 
     /// Installs the submitted file of a unit that an earlier release ran as a transient unit, or from a file
     /// without `[Install]` and carriage returns. The unit keeps running. True if systemd has to reload.
-    func upgrade(_ name: String, _ order: Reconciler.DesiredUnit) throws -> Bool {
+    func upgrade(_ name: String, _ order: Reconciler.DesiredUnit, _ confinement: Confinement?)
+        throws -> Bool
+    {
         if let file = installed(name) {
             // A unit is saved as started only after its file was written, so the file came from
             // this text.
@@ -190,7 +192,7 @@ struct UnitInstaller {
         } else {
             guard UnitInstaller.text(at: transientRecord(name)) == order.text else { return false }
         }
-        try install(name, order.text)
+        try install(name, order.text, confinement)
         return true
     }
 

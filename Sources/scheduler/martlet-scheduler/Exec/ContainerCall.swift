@@ -23,7 +23,12 @@ enum ContainerCall {
                 return ExecTarget.fail("cannot read '\(path)': \(error)", 1)
             }
         case .write:
-            return Census.excusing(container.mountSources) { unpack(at: "\(container.id):\(path)") }
+            do {
+                let command = try unpacking(at: path, of: container)
+                return Census.excusing(container.mountSources) { wait(for: command) }
+            } catch {
+                return ExecTarget.fail("cannot write to '\(path)': \(error)", 1)
+            }
         case .stat, .attach, .connect:
             do {
                 let kind = try container.kind(of: path)
@@ -35,14 +40,32 @@ enum ContainerCall {
         }
     }
 
-    private static func unpack(at place: String) -> Int32 {
-        // podman keeps its input in a file, and /tmp is in memory.
-        unsafe _ = setenv("TMPDIR", "/var/tmp", 1)
+    /// podman writes as the machine's root, which an ID-mapped volume refuses. So a container with a
+    /// user namespace gets tar as its own root. A link may lead that to the machine's files, which are
+    /// read-only for it.
+    private static func unpacking(at path: String, of container: UnitContainer) throws -> [String] {
+        let process = try container.process()
+        guard !ExecTarget.isSame("user", process) else {
+            // podman keeps its input in a file, and /tmp is in memory.
+            unsafe _ = setenv("TMPDIR", "/var/tmp", 1)
+            return [ContainerPaths.podman, "cp", "--archive=false", "-", "\(container.id):\(path)"]
+        }
+        _ = try container.enterDirectory(of: path, isDirectory: true)
+        unsafe _ = setenv("PWD", "/proc/self/cwd", 1)
+        let script = """
+            mount -o remount,bind,ro=recursive / && nsenter --user --target="$0" \
+                tar --extract --file=- --numeric-owner --no-overwrite-dir || exit
+            [ -d "/proc/$0" ] || { echo 'the container was stopped meanwhile' >&2; exit 1; }
+            """
+        return ["/usr/bin/unshare", "--mount", "sh", "-c", script, "\(process)"]
+    }
+
+    private static func wait(for command: [String]) -> Int32 {
         let signals = SignalQueue([SIGCHLD])
-        let podman = signals.spawn([ContainerPaths.podman, "cp", "--archive=false", "-", place])
-        guard podman > 0 else { return ExecTarget.printError("cannot run podman", 126) }
+        let child = signals.spawn(command)
+        guard child > 0 else { return ExecTarget.printError("cannot run '\(command[0])'", 126) }
         while true {
-            if let code = signals.exitCode(of: podman) { return code }
+            if let code = signals.exitCode(of: child) { return code }
             _ = signals.next(milliseconds: 1_000)
         }
     }
