@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import functools
+import json
 import os
 import shutil
 import subprocess
@@ -11,8 +12,9 @@ import time
 from collections.abc import Callable, Iterable
 
 import acme
+import bucket
 from application import LEDGER, RECOVERY_LIMIT, SETTINGS, machines
-from container_images import REGISTRY, serve_registry
+from container_images import IS_CONFINED, REGISTRY, serve_registry
 from image_archives import builder_environment
 from nodes import ROOT, rig, until
 from releases import FOLDER, cluster, command, martlet, query
@@ -40,11 +42,11 @@ def replace(name, old, new):
     (PROJECT / name).write_text(text.replace(old, new))
 
 
-def begin(*words):
+def begin(*words, credential=None):
     """Starts `martlet compose` in the project's folder, as a script would."""
     print("$ martlet compose", *words, flush=True)
     pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    return subprocess.Popen(command("compose", *words), cwd=PROJECT, text=True, **pipes)
+    return subprocess.Popen(command("compose", *words, credential=credential), cwd=PROJECT, text=True, **pipes)
 
 
 def finish(process, code=0):
@@ -58,8 +60,8 @@ def finish(process, code=0):
     return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
 
 
-def compose(*words, code=0):
-    return finish(begin(*words), code)
+def compose(*words, code=0, credential=None):
+    return finish(begin(*words, credential=credential), code)
 
 
 def services():
@@ -108,7 +110,7 @@ class Program:
         layers()
         shutil.copytree(SOURCE / self.name, PROJECT, ignore=shutil.ignore_patterns("__pycache__"))
         (PROJECT / ".env").write_text(f"COMPOSE_PROJECT_NAME={self.name}\nREGISTRY={REGISTRY}\n")
-        cluster(3, settings=SETTINGS)
+        cluster(3, settings=SETTINGS, isolate=True)
         os.environ.update(builder_environment())
         serve_registry()
 
@@ -133,6 +135,51 @@ class Program:
         print(f"{title}: {summary}", flush=True)
         summary.check()
         assert may_fail or not summary.failures, summary.failures
+
+    def confine(self, *options):
+        """Root confines the running project with these options. Returns its deployer's credential."""
+        with self.keeping_data("confinement"):
+            martlet("compose", "confine", self.name, "--yes", *options)
+            credential = martlet("cluster", "credential", "--project", self.name).stdout.strip()
+            for service in services():
+                words = "compose", "-p", self.name, "exec", "-T", service, "sh", "-ec", IS_CONFINED
+                until(
+                    f"'{service}' has restarted",
+                    lambda words=words: martlet(*words, code=None, credential=credential).returncode == 0,
+                    RECOVERY_LIMIT,
+                )
+        return credential
+
+    def move_and_restore(self, credential):
+        """The deployer does it to every volume. Rows after the backups are lost, so no `keeping_data` may follow."""
+        martlet("backup", "target", "set", bucket.start(fails_every=10**6))
+        deployer = functools.partial(martlet, credential=credential)
+
+        def homes():
+            rows = json.loads(deployer("volume", "list", "--json").stdout)
+            return {row["name"]: row["machine"] for row in rows if row["state"] == "current"}
+
+        first = homes()
+        assert first, "the project has no volume"
+        with self.keeping_data(f"moves of {', '.join(first)}"):
+            for name, home in first.items():
+                # Volumes of one service move together.
+                if homes()[name] == home:
+                    deployer("volume", "move", name, next(other for other in machines() if other != home))
+        assert all(homes()[name] != home for name, home in first.items())
+        saved = acknowledged()
+        with self.keeping_data("backups"):
+            for name in first:
+                deployer("volume", "backup", name)
+        later = acknowledged()
+        self.await_rows()
+        later = acknowledged() - later
+        for name in first:
+            deployer("volume", "restore", name, "latest", "--yes")
+        await_health()
+        rows = set(self.read_rows())
+        assert saved <= rows and not later <= rows, (saved - rows, later & rows)
+        self.await_rows()
 
 
 def acknowledged():

@@ -26,6 +26,23 @@ def start_times():
     print(f"run --rm true, median of {ROUNDS}: docker {docker:.0f} ms, podman {podman:.0f} ms: {docker / podman:.2f}x")
 
 
+def confined_start_times():
+    """Both have a volume, and take turns."""
+    martlet("compose", "confine", "confined")
+    units = {project: f"{project}:idle.service" for project in ("confined", "ordinary")}
+    for project in units:
+        text = f"[Container]\nImage={PROBE}\nExec=sleep 999\nStopSignal=SIGKILL\nVolume={project}_data:/data\n"
+        martlet("unit", "start", "--namespace", project, save("idle.container", text))
+    script = f"""for round in $(seq {ROUNDS}); do for unit in {" ".join(units.values())}; do
+        systemctl stop $unit; systemctl reset-failed $unit || :
+        began=$(date +%s%N); systemctl start $unit; echo $unit $(($(date +%s%N) - began)); done; done"""
+    rows = [line.split() for line in sh("n1", script).splitlines()]
+    confined, ordinary = (statistics.median(int(n) / 1e6 for u, n in rows if u == unit) for unit in units.values())
+    times = f"confined {confined:.0f} ms, ordinary {ordinary:.0f} ms"
+    print(f"start of a unit, median of {ROUNDS}: {times}: {confined / ordinary:.2f}x")
+    martlet("unit", "destroy", "--yes", *units.values())
+
+
 def resident_memory():
     for tool in ("docker", "podman"):
         install("n1", f"{tool}-idle.service", f"[Service]\nExecStart={tool} run --rm --name {tool} {PROBE} sleep 999\n")
@@ -60,6 +77,7 @@ try:
     start(1)
     node("n1", "podman", "pull", PROBE)
     start_times()
+    confined_start_times()
     resident_memory()
     dashboard()
 finally:

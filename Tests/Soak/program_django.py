@@ -139,4 +139,12 @@ def test_a_crash_during_a_deployment():
         assert versions() == {"3"}
 
 
+@needs(test_it_is_installed)
+def test_confined():
+    credential = SITE.confine()
+    with working("a command of its deployer"):
+        compose(*MANAGE, "migrate", credential=credential)
+    SITE.move_and_restore(credential)
+
+
 main(__doc__, globals(), boot)

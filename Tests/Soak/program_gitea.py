@@ -138,4 +138,18 @@ def test_down_and_up():
     push_a_commit()
 
 
+@needs(test_it_is_installed)
+def test_confined():
+    """The first installation of a confined project comes last, because PostgreSQL and Gitea change owners then."""
+    credential = SERVER.confine("--grant=port=222", "--grant=port=3000", "--grant=path=/etc/timezone:ro")
+    push_a_commit()
+    SERVER.move_and_restore(credential)
+    push_a_commit()
+    replace("compose.yaml", "./gitea:", "files:")
+    replace("compose.yaml", "./postgres:", "db:")
+    replace("compose.yaml", "\nservices:", "\nvolumes: {files: {}, db: {}}\nservices:")
+    compose("up", "-d", "--yes", credential=credential)
+    assert version() and sql('SELECT count(*) FROM "user"') == "0"
+
+
 main(__doc__, globals(), boot)

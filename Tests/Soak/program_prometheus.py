@@ -103,4 +103,9 @@ def test_a_copy_of_its_data_and_a_stop():
         compose("start", "prometheus")
 
 
+@needs(test_it_is_installed)
+def test_confined():
+    SERVER.move_and_restore(SERVER.confine("--grant=port=9090"))
+
+
 main(__doc__, globals(), boot)
