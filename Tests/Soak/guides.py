@@ -275,23 +275,27 @@ def test_monitoring():
 
 
 def test_users():
-    def as_ci(*words, code=0):
-        credential = (FOLDER / "ci.credential").read_text().strip()
+    def run_as(user, *words, code=0):
+        credential = (FOLDER / f"{user}.credential").read_text().strip()
         return ssh_hosts.operator(*words, code=code, variables=[f"MARTLET_CREDENTIAL={credential}"])
 
+    file = FOLDER / "blog" / "compose.yaml"
+    file.parent.mkdir()
+    file.write_text('services:\n  web:\n    image: none\n    ports: ["2222:22"]\n')
     step("users", "user")
-    step("users", "use")
-    as_ci("compose", "up", "--scale", "web=3")
-    assert replicas()["healthy"] == 3
-    as_ci("user", "list", code=1)
+    step("users", "limits")
+    files = os.environ.pop("COMPOSE_FILE")
+    step("users", "refusal", failing=1)
+    os.environ["COMPOSE_FILE"] = files
+    run_as("ci", "health")
+    run_as("ci", "compose", "restart", "web", code=1)
+    run_as("ci", "user", "list", code=1)
     step("users", "viewer")
-    martlet("user", "revoke-role", "ci", "shop")
-    martlet("user", "grant-role", "ci", "viewer")
-    as_ci("health")
-    assert "ready to accept connections" in as_ci("compose", "logs", "db").stdout
-    as_ci("compose", "restart", "web", code=1)
+    run_as("support", "health")
+    assert "ready to accept connections" in run_as("support", "compose", "logs", "db").stdout
+    run_as("support", "compose", "restart", "web", code=1)
     step("users", "remove")
-    as_ci("health", code=1)
+    run_as("ci", "health", code=1)
 
 
 def test_provisioning():
@@ -330,9 +334,9 @@ def test_machines():
     assert machines() == ["n2", "n3", "n5"] and rows() == ["first"]
 
 
-def test_security():
+def test_keys():
     old = (FOLDER / "cluster/pki/ca.crt").read_text()
-    step("security", "rotate")
+    step("keys", "rotate")
     assert old not in sh("n2", "cat /etc/martlet/pki/ca.crt") + "\n"
     await_health()
 
