@@ -26,7 +26,7 @@ import Wire
     }
 
     @Test(
-        arguments: [(300, 200), (1_024, 864), (8_192, 7_680), (65_536, 64_512)]
+        arguments: [(300, 200), (1_024, 704), (8_192, 7_424), (65_536, 64_512)]
             as [(UInt64, UInt64)])
     func unitsLeaveMemoryToTheMachine(mebibytes: UInt64, left: UInt64) {
         #expect(UnitSlices.file(memory: mebibytes << 20).contains("MemoryMax=\(left << 20)\n"))

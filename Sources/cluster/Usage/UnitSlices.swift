@@ -11,10 +11,11 @@ package enum UnitSlices {
     /// A namespace may have one file for so many bytes of its disk limit, as ext4 has by default.
     package static let bytesPerFile: UInt64 = 16 << 10
 
-    /// The file of `all`. It leaves the machine a sixteenth of its memory, from 160 MiB to 1 GiB, but no
-    /// more than a third.
+    /// The file of `all`. It leaves the machine 256 MiB and a sixteenth of its memory, but no more than
+    /// 1 GiB or a third. The kernel keeps about 120 MiB of that. With less, the daemons' code is evicted
+    /// before the units reach their limit, and the machine thrashes.
     package static func file(memory: UInt64) -> String {
-        let reserve = min(max(memory / 16, 160 << 20), 1 << 30, memory / 3)
+        let reserve = min(256 << 20 + memory / 16, 1 << 30, memory / 3)
         return "[Unit]\nDescription=The cluster's units\n[Slice]\n"
             + "MemoryMax=\(memory - reserve)\nTasksMax=80%\n"
     }
