@@ -19,10 +19,18 @@ package struct ProjectVolumes {
     private let records: [VolumeRecord]
 
     /// podman exits with 1 for a volume that it has no record of, such as a written relative mount. It
-    /// refuses to remove one that is in use.
+    /// refuses to remove one that is in use, also by the container of a unit that has ended. Those stay
+    /// behind when their project's limits keep podman from running. It only notices the end of a killed
+    /// container when it first fails to remove it.
     private static let script = """
+        release() { podman ps --all --filter "volume=$1" \
+        --format '{{.ID}} {{index .Labels "PODMAN_SYSTEMD_UNIT"}}' | while read -r id unit; do \
+        case $unit in *:*) case $(systemctl is-active "$unit") in inactive | failed) \
+        { podman rm -f -t 0 "$id" 2>&1 || podman rm -f -t 0 "$id"; } >/dev/null ;; \
+        esac ;; esac; done; }; \
         for name; do case $name in /*) rm -rf --one-file-system "$name" ;; \
-        *) podman volume exists "$name"; case $? in 0) podman volume rm "$name" ;; 127) ;; \
+        *) podman volume exists "$name"; case $? in 0) release "$name"; podman volume rm "$name" ;; \
+        127) ;; \
         1) rm -rf --one-file-system "/var/lib/containers/storage/volumes/${name:?}" ;; \
         *) false ;; esac ;; esac || exit; \
         rm -rf "/var/lib/.martlet-copies/${name##*/}/.census" \
