@@ -1,6 +1,7 @@
 """The deployer of a confined project runs ordinary services, and reaches nothing else. The tests run in order."""
 
 import json
+import os
 import re
 import subprocess
 from base64 import b64encode
@@ -93,6 +94,20 @@ def test_a_running_project_is_confined_with_its_data():
 
 
 @needs(test_a_running_project_is_confined_with_its_data)
+def test_the_deployer_sends_a_folder_that_is_a_volume():
+    """It is too large for a unit, and lies on the worker, which runs no command for a project."""
+    files = {"big/data": os.urandom(150_000).hex(), "big/note": "one"}
+    service = {"command": WAIT, "volumes": ["./big:/big"], "x-martlet": {"MachineID": "n2"}} | QUICK
+    create("checkout", {"files": service}, files)
+    words = "compose", "--project-directory", FOLDER / "checkout"
+    assert "add '--namespace blog'" in deployer(*words, "up", code=1).stderr
+    for text in ("one", "two"):
+        (FOLDER / "checkout/big/note").write_text(text)
+        deployer(*words, "up", "--namespace", "blog")
+        assert deployer("compose", "-p", "blog", "exec", "-T", "files", "cat", "/big/note").stdout == text
+
+
+@needs(test_a_running_project_is_confined_with_its_data)
 def test_every_compose_key_is_refused_or_harmless():
     table = rows("compose.txt")
 
@@ -150,6 +165,16 @@ def test_the_machine_stops_what_has_lost_its_grant():
     until("it is removed", lambda: node(home, "systemctl", "cat", "blog:mail.service", check=False).returncode)
     assert "--grant port=2525" in deployer("unit", "status", "blog:mail", code=None).stdout
     deployer("unit", "destroy", "--yes", "blog:mail")
+
+
+@needs(test_a_running_project_is_confined_with_its_data)
+def test_a_container_that_podman_could_not_remove_keeps_no_volume():
+    home = machine("blog:web")
+    options = "--name left --label PODMAN_SYSTEMD_UNIT=blog:ended.service --volume blog_data:/data"
+    sh(home, f"podman run -d {options} {PROBE} sleep 999")
+    sh(home, "kill -9 $(podman inspect left --format '{{.State.ConmonPid}} {{.State.Pid}}')")
+    compose("down", "--volumes", "--yes")
+    assert "blog_data" not in sh(home, "podman volume ls")
 
 
 @needs(test_a_running_project_is_confined_with_its_data)

@@ -19,6 +19,9 @@ import Wire
             call.command(by: "ci").joined(separator: " ")
                 == "env -u HOME MARTLET_CALL_PROJECT=blog MARTLET_CALL_USER=ci martlet volume move "
                 + "--namespace=blog blog_files m2 --rate=5")
+        let words = ["mounts", "edit", "folder", "blog.site"]
+        #expect(
+            try ProjectCall(words, for: "blog").command(by: "ci") == ["martlet-scheduler"] + words)
     }
 
     @Test(arguments: [
@@ -30,7 +33,9 @@ import Wire
         ["volume restore", "--lost"], ["volume restore", "a", "b", "--output=/a"],
         ["trace", "a b"],
         ["trace", "$a"], ["trace", ""], ["compose down", "--file=a"],
-        ["compose down", "-p", "shop"],
+        ["compose down", "-p", "shop"], ["mounts", "edit", "folder", "shop.site"],
+        ["mounts", "edit", "file", "blog./../martlet"], ["mounts", "prepare", "file", "blog.a"],
+        ["mounts", "sent", "folder", "blog.a", "--json"],
     ])
     func nothingElseIsRun(arguments: [String]) {
         #expect(throws: ProjectCall.Fault.self) { try ProjectCall(arguments, for: "blog") }

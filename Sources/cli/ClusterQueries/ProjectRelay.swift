@@ -27,7 +27,7 @@ package struct ProjectRelay {
     }
 
     private let session: CommandContext
-    private let projects: [String]
+    package let projects: [String]
 
     /// Nil unless the user is known to be the deployer of some project.
     package init?(_ session: CommandContext) {
@@ -100,13 +100,29 @@ package struct ProjectRelay {
         return true
     }
 
-    private func member(for request: Request) throws(CommandError) -> RemoteCommand {
+    /// Has a member make a volume from the archive that `next` gives. It replaces none that exists.
+    package func createVolume(
+        _ name: String, of project: String, on machine: String, next: @escaping () throws -> [UInt8]
+    ) throws(CommandError) {
+        let arguments = ["volume import", name, "--machine=\(machine)"]
+        let (member, view) = try member(for: arguments[0])
+        let exit = try MachineShell(member, view, session)
+            .run(arguments, as: .project(project), send: next) { _ in true }
+        guard exit.code == 0 else { throw .failed(exit.message) }
+    }
+
+    private func member(for verb: String) throws(CommandError) -> (String, ClusterView) {
         let view = try session.read(ClusterReader([.machines]), "read the machines").view
         guard let member = view.machines.filter(\.value.takesProjectCalls).keys.min() else {
             throw .failed(
-                "cannot run '\(request.arguments[0])' with the role of a project: no member is online "
+                "cannot run '\(verb)' with the role of a project: no member is online "
                     + "and has a release that does this")
         }
+        return (member, view)
+    }
+
+    private func member(for request: Request) throws(CommandError) -> RemoteCommand {
+        let (member, view) = try member(for: request.arguments[0])
         return try RemoteCommand(
             session, "run '\(request.arguments[0])' on '\(member)'", on: member, view,
             wantsTerminal: request.asks && request.input == nil && request.archive == nil)

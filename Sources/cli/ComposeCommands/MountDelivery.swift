@@ -33,6 +33,8 @@ struct MountDelivery {
     private var updates: [Update] = []
     private let client: ProjectClient
     private let question: MountQuestion
+    /// Nil unless the user has the project's own role, which has no shell.
+    private var relay: ProjectRelay?
 
     private var session: CommandContext { client.session }
 
@@ -46,6 +48,7 @@ struct MountDelivery {
     {
         (self.client, self.question) = (client, question)
         guard mounts.contains(where: { !$0.isEmpty }) else { return }
+        relay = ProjectRelay(session).flatMap { $0.projects.contains(client.name) ? $0 : nil }
         let view = try client.read()
         let carried = Set(view.latentVolumes(ofProject: client.name))
         for mount in mounts where !mount.isEmpty {
@@ -63,6 +66,12 @@ struct MountDelivery {
                 creations.append((mount, try content(ofNew: mount)))
             }
         }
+    }
+
+    private func calls(for mount: Mount, on machine: String, _ view: ClusterView) -> MountCalls {
+        MountCalls(
+            mount.name, on: MachineShell(machine, view, session),
+            as: relay == nil ? nil : client.name)
     }
 
     private func list(_ mount: Mount) throws(CommandError) -> [MountEntry] {
@@ -99,7 +108,7 @@ struct MountDelivery {
         guard view.machines[machine]?.keepsMounts == true else {
             return skip(mount, "'\(machine)' is offline, or runs an earlier release")
         }
-        let calls = MountCalls(mount.name, on: MachineShell(machine, view, session))
+        let calls = calls(for: mount, on: machine, view)
         let sent: [MountEntry]?
         let local: [MountEntry]
         do { (sent, local) = (try calls.sent(), try list(mount)) } catch {
@@ -180,10 +189,21 @@ struct MountDelivery {
         let (next, blocking) = (
             try CommandError.describing(mount.tree.archive), BlockingCalls(session)
         )
-        try volumes.create(creation, isTrusted: true) { _ throws(CommandError) in
+        let read = { () throws(CommandError) in
             try blocking.run { () throws(CommandError) in try CommandError.describing(next) }
         }
-        try MountCalls(mount.name, on: MachineShell(creation.machine, volumes.view, session))
+        if let relay {
+            guard !mount.name.isStateDirectory else {
+                throw .failed(
+                    "the role of a project cannot make a volume of the single file "
+                        + "'\(mount.shownPath.printable)'. Mount its folder, or add ':ro'")
+            }
+            try relay.createVolume(
+                mount.name.name, of: client.name, on: creation.machine, next: read)
+        } else {
+            try volumes.create(creation, isTrusted: true) { _ throws(CommandError) in try read() }
+        }
+        try calls(for: mount, on: creation.machine, volumes.view)
             .send([], from: mount.tree, local: local)
     }
 }

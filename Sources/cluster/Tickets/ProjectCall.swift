@@ -4,6 +4,8 @@
 /// The member runs the ordinary CLI with its own rights, so the words come from the table below and
 /// from a small alphabet. None can name a file, another cluster or another namespace. The variable
 /// `projectVariable` makes the CLI show and change only what belongs to the project.
+///
+/// `mounts` is the exception: any machine runs its helper for one of the project's relative mounts.
 package struct ProjectCall: Equatable, Sendable {
     package static let projectVariable = "MARTLET_CALL_PROJECT"
     /// Who has presented the ticket, for the timeline.
@@ -24,7 +26,7 @@ package struct ProjectCall: Equatable, Sendable {
         "events": Form(0...0, "--machine=", "--unit=", "--steps", "--follow", "--lines="),
         "ingress list": Form(0...0), "service list": Form(0...0), "service show": Form(1...1),
         "service check": Form(1...1), "trace": Form(1...1, "--from="),
-        "compose down": Form(0...0, "--volumes", "--yes"),
+        "compose down": Form(0...0, "--volumes", "--yes"), "mounts": Form(3...3),
         "volume export": Form(1...1, "--machine="),
         "volume import": Form(1...1, "--machine=", "--owner=", "--yes"),
         "volume move": Form(2...2, "--machine=", "--rate=", "--no-block"),
@@ -51,7 +53,9 @@ package struct ProjectCall: Equatable, Sendable {
                 description:
                     "the role of '\(project)' cannot use '\(word.prefix(100))' in '\(verb)'")
         }
-        guard form.operands.contains(words.count { !$0.hasPrefix("-") }) else {
+        guard form.operands.contains(words.count { !$0.hasPrefix("-") }),
+            verb != "mounts" || isOwnMount
+        else {
             throw Fault(
                 description: "with the role of '\(project)', '\(verb)' needs other arguments")
         }
@@ -59,6 +63,11 @@ package struct ProjectCall: Equatable, Sendable {
 
     package struct Fault: Error, Equatable, CustomStringConvertible {
         package let description: String
+    }
+
+    private var isOwnMount: Bool {
+        words.count == 3 && ["sent", "inspect", "edit"].contains(words[0])
+            && ["file", "folder"].contains(words[1]) && words[2].hasPrefix(project + ".")
     }
 
     private func isAllowed(_ word: String, _ form: Form) -> Bool {
@@ -79,7 +88,8 @@ package struct ProjectCall: Equatable, Sendable {
 
     /// Without HOME, the CLI reads the machine's config file and not one of root's own.
     package func command(by caller: String) -> [String] {
-        [
+        guard verb != "mounts" else { return ["martlet-scheduler", verb] + words }
+        return [
             "env", "-u", "HOME", "\(ProjectCall.projectVariable)=\(project)",
             "\(ProjectCall.callerVariable)=\(caller)", "martlet",
         ] + verb.split(separator: " ").map(String.init)

@@ -110,7 +110,8 @@ package struct WorkerAccess: Equatable, Sendable {
             .map { String(decoding: $0, as: UTF8.self) }
         switch (parts[0], parts.count) {
         case ("reports", 3) where parts[2] == machine, ("services", 5) where parts[2] == machine,
-            ("calls", 5) where ["journal", "exec"].contains(parts[1]) && parts[3] == machine,
+            ("calls", 5)
+        where ["journal", "exec", "project"].contains(parts[1]) && parts[3] == machine,
             ("calls", 6) where parts[1] == "exec" && parts[3] == machine:
             add(WorkerAccess.single(key, .readWrite))
         case ("work", 3) where parts[1] == machine:

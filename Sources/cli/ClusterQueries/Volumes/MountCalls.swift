@@ -1,5 +1,6 @@
 internal import Base
 package import CommandBase
+internal import Tickets
 package import VolumeFiles
 package import Volumes
 package import Wire
@@ -8,12 +9,14 @@ package import Wire
 package struct MountCalls {
     private let name: VolumeName
     private let shell: MachineShell
+    private let project: String?
 
     /// The machine says nothing while it reads the files.
     private static let silence = Instant.Span.seconds(3_600)
 
-    package init(_ name: VolumeName, on shell: MachineShell) {
-        (self.name, self.shell) = (name, shell)
+    /// With a `project`, the calls need only its role, and no shell.
+    package init(_ name: VolumeName, on shell: MachineShell, as project: String?) {
+        (self.name, self.shell, self.project) = (name, shell, project)
     }
 
     package var machine: String { shell.machine }
@@ -22,8 +25,8 @@ package struct MountCalls {
         -> ShellCall
     {
         let call = try ShellCall(
-            ["martlet-scheduler"] + MountHelper.arguments(verb, name), on: shell,
-            silence: MountCalls.silence)
+            (project == nil ? ["martlet-scheduler"] : []) + MountHelper.arguments(verb, name),
+            project.map(Ticket.Purpose.project) ?? .shell, on: shell, silence: MountCalls.silence)
         for entries in listings { try write(entries, to: call) }
         return call
     }
