@@ -40,6 +40,8 @@ import Wire
         #expect(refusal.contains("need --domain blog.test"))
         (request.revoked, request.containers) = ([], 1)
         #expect(refusal.contains("--containers 2"))
+        request.memory = 512
+        #expect(refusal.contains("--memory is less than 16M"))
     }
 
     @Test mutating func openNetworksGetAWarning() throws {

@@ -38,9 +38,20 @@ struct DeployerCommands {
             if let request = query(verb), try relay.run(request) { return }
             guard Self.readingFirst.contains(where: { $0 == type(of: verb) }),
                 session.namespace == nil, let project = try relay.project()
-            else { throw error }
+            else { throw naming(relay.projects, in: error) }
             try perform(verb, in: project)
         }
+    }
+
+    /// A checkout's folder often has another name than its project, and a grant is not the remedy.
+    private func naming(_ projects: [String], in error: CommandError) -> CommandError {
+        let parts = error.message.split(separator: ". Root allows that", maxSplits: 1)
+        guard parts.count == 2, parts[1].contains("--units-of"), let own = projects.first,
+            !projects.contains(where: { parts[1].hasSuffix(" \($0)'") })
+        else { return error }
+        return .failed(
+            "\(parts[0]). This user has \(Formatting.names(projects)): add '--namespace \(own)', or "
+                + "'name: \(own)' to the Compose file. Root allows more\(parts[1])")
     }
 
     /// The role has these records, but only under the project's name.

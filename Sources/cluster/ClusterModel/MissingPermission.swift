@@ -74,5 +74,6 @@ package struct MissingPermission: Equatable, Sendable {
         message + (message.hasSuffix(" of all projects") ? "; --namespace names one. " : ". ")
             + (grant.map { "Root allows that with 'martlet role grant ROLE \($0)'" }
                 ?? "That takes the role 'root'")
+            + (grant == "--machine-access shell" ? ", which makes the role root there" : "")
     }
 }

@@ -121,6 +121,10 @@ package struct ConfinementPlan {
 
 extension ConfinementRequest {
     fileprivate func applied(to old: Confinement) throws(PlanRefusal) -> Confinement {
+        for (flag, size) in [("--memory", memory), ("--disk", disk)]
+        where (1..<16 << 20).contains(size ?? 0) {
+            throw .usage("\(flag) is less than 16M, in which no container starts. Add a unit")
+        }
         var record = old
         (record.memory, record.cpu) = (memory ?? old.memory, cpu ?? old.cpu)
         (record.disk, record.processes) = (disk ?? old.disk, processes ?? old.processes)

@@ -33,7 +33,7 @@ package struct ProjectOperations {
 
     /// The namespace to read; nil for all. A role may be limited to the project.
     package func scope(then: @escaping Completion<String?>) {
-        let range = RangeRequest(key: SystemKeys.assignments)
+        let range = RangeRequest(key: SystemKeys.projects)
         caller.isPermitted(
             Operation(operation: .range(range)), "read project '\(project)'",
             then: onSuccess(else: then) { then(.success($0 ? nil : project)) })

@@ -52,6 +52,8 @@ package final class JournalReader {
     private var streams: [JournalStream] = []
     private var missing: Set<String> = []
     private var mirror: ClusterMirror?
+    /// The mirror's, as it was last shown.
+    private var staleness: String?
     private var view = ClusterView()
     private var timers: (review: Timer, flush: Timer)?
     /// In microseconds since 1970.
@@ -197,7 +199,14 @@ package final class JournalReader {
         guard ticket.follow, failure == nil else { return }
         // A machine that is slow to answer does not hold up the new lines of the others.
         for stream in streams where stream.isOverdue { merge.release(stream.id) }
-        if let mirror, mirror.isLoaded { view = mirror.view }
+        if let mirror, mirror.isLoaded {
+            view = mirror.view
+            // Without the store no machine answers, as after the user's certificate was revoked.
+            let reason = missing.isEmpty ? nil : mirror.staleness
+            if let reason, exchange(&staleness, with: reason) != reason {
+                caller.note("cannot reach the store: \(reason)")
+            }
+        }
         connect(isFirst: false)
         flush()
     }

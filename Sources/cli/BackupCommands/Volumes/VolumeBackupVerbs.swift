@@ -70,8 +70,8 @@ package struct VolumeRestoreVerb: Verb {
             more: """
                 The backup is unpacked and checked beside the volume, or on another machine if that \
                 one is lost. Only then do the units restart on it, and what they had is set aside as \
-                'diverged'. Their other volumes stay as they are, unless they are lost too. The command \
-                needs the CA key and access to the target, so run it with the config file from \
+                'diverged'. Their other volumes stay as they are, unless they are lost too. It \
+                needs the project's role, or else the CA key: run it with the config file from \
                 'martlet cluster init', or on a member.
                 """)
     }

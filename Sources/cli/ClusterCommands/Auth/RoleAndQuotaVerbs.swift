@@ -70,14 +70,19 @@ package struct RoleAddVerb: Verb {
         }
         answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
-        guard let unitsOf, (try? ProjectConfinement(of: unitsOf, session).read()) == nil else {
-            return
-        }
-        session.note(
-            "warning: role '\(name)' is root on the machines: its units can run as root on a "
-                + "member, and read every secret there. To prevent that, run "
-                + "'martlet compose confine \(unitsOf)'")
+        warnOfRoot(name, with: unitsOf, session)
     }
+}
+
+/// Says so if the role has just got the units of a namespace that is not confined.
+private func warnOfRoot(_ role: String, with namespace: String?, _ session: CommandContext) {
+    guard let namespace, (try? ProjectConfinement(of: namespace, session).read()) == nil else {
+        return
+    }
+    session.note(
+        "warning: role '\(role)' is root on the machines: its units can run as root on a "
+            + "member, and read every secret there. To prevent that, run "
+            + "'martlet compose confine \(namespace)'")
 }
 
 extension CommandContext {
@@ -199,6 +204,10 @@ package struct RoleGrantVerb: Verb {
         }
         let answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
+        warnOfRoot(name, with: unitsOf, session)
+        if permissionOptions.machineAccess == "shell" {
+            session.note("warning: role '\(name)' is root on the machines, and sees all units")
+        }
     }
 }
 

@@ -73,7 +73,12 @@ struct DeployerCredential {
                 $0.addRole(RoleAddRequest(name: role), session.retryPolicy, then: $1)
             }
         }
-        _ = try session.grant(ProjectRole.permissions(of: project), to: role)
+        let own = ProjectRole.permissions(of: project)
+        let all = try session.grant(own, to: role).permissions
+        guard !all.allSatisfy({ granted in own.contains { $0.key == granted.key } }) else { return }
+        session.note(
+            "warning: role '\(role)' has more than the project. See 'martlet role get \(role)'. "
+                + "To start anew, run 'martlet role delete \(role)' and then this command")
     }
 
     private func addUser(exists: Bool) throws(CommandError) {

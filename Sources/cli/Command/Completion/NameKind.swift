@@ -12,7 +12,8 @@ enum NameKind: CaseIterable {
     /// The empty command begins every path. A nil kind makes an exception.
     static let rules: [(commands: [String], arguments: [String], kind: NameKind?)] = [
         (["ingress configure"], ["--machines"], nil),
-        ([""], ["--project-name", "--namespace", "--units-of"], .project),
+        ([""], ["--project-name", "--namespace", "--units-of", "<project>"], .project),
+        (["cluster credential"], ["--project"], .project),
         (
             ["compose up", "compose build", "compose pull", "compose run", "compose config"],
             ["<services>", "<service>", "<selected>"], .declaredService
