@@ -64,7 +64,8 @@ def test_has_grub_where_no_partition_can_be(image):
 
 def test_the_kernel_command_line_has_the_slots_root_hash(image):
     uki = (image.esp / "EFI/martlet/a.efi").read_bytes()
-    size, root_hash = re.search(rb"panic=-1 martlet\.verity=(\d+),(\w{64}),", uki).groups()
+    words = rb"panic=-1 slab_nomerge page_alloc\.shuffle=1 martlet\.verity=(\d+),(\w{64}),"
+    size, root_hash = re.search(words, uki).groups()
     run("veritysetup", "verify", "--hash-offset", size.decode(), image.slot, image.slot, root_hash.decode())
 
 

@@ -247,7 +247,7 @@ def a_container_cannot_take_all_nor_stay_when_it_is_let_go(house):
 
     until("it is served", lambda: run(STAY).communicate("\n", LIMIT)[0] == "200\n404\n")
     crowd = run(CROWD).communicate(timeout=LIMIT)[0]
-    assert crowd == "the last is hung up on\nthe last is refused\n", crowd
+    assert crowd == "the first is hung up on\nthe last is refused\n", crowd
     guest = run(STAY)
     assert guest.stdout.readline() == "200\n"
     porter.terminate()
@@ -366,10 +366,10 @@ CROWD = """
 import socket, struct
 calls = [socket.create_connection(("127.0.0.1", 53), 20) for _ in range(101)]
 try:
-    said = calls[-1].recv(1)
+    said = calls[0].recv(1)
 except ConnectionResetError:
     said = b""
-print("the last is hung up on" if not said else said)
+print("the first is hung up on" if not said else said)
 with socket.socket(type=socket.SOCK_DGRAM) as asker:
     asker.settimeout(20)
     asker.connect(("127.0.0.1", 53))

@@ -282,7 +282,8 @@ def owners_are_kept_apart(house):
     for words in (["list"], ["cat", "mail:web"], ["stop", "mail:web"], ["destroy", "mail:web", "--yes"]):
         house.refused(no, "unit", *words, **{**tenant("shop"), "MARTLET_NAMESPACE": "mail"})
     house.refused(no, "unit", "apply", "-f", house.write("mail:web.service", WEB), **tenant("shop"))
-    house.refused(no, "unit", "list", **{**tenant("shop"), "MARTLET_NAMESPACE": ""})
+    listed = house.martlet("unit", "list", **{**tenant("shop"), "MARTLET_NAMESPACE": ""})
+    assert "shop:web.service" in listed and "mail" not in listed
     # Both want no other 'web' beside them: each means their own.
     house.join("m1", "1" * 32)
     for name in ("shop", "mail"):

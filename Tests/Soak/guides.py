@@ -200,6 +200,7 @@ def test_data_and_health():
     step("monitoring", "healthy")
     rig("crash", "n3")
     until("the loss is noticed", lambda: {"machine-offline", "volume-lost"} <= (problem_kinds() or set()))
+    until("all of its leases have ended", lambda: "still registered" not in martlet("health", code=1).stdout)
     step("monitoring", "crashed", failing=0)
     step("data", "promote")
     assert home(VOLUME) != "n3" and rows() == ["first"]
@@ -227,8 +228,9 @@ def test_images_and_containers():
     assert "hello:1" in step("images", "push")[-1]
     validate("images", "registry-config.yaml")
     step("containers", "run")
-    fetch = ("exec", "-T", "db", "wget", "-qO-", "http://hello.default:80/version")
-    until("another project reaches it", lambda: compose(*fetch, code=None).stdout == "1")
+    fetch = ("wget", "-qO-", "http://hello.default:80/version")
+    until("a container reaches it", lambda: martlet("unit", "exec", "hello@2", "--", *fetch, code=None).stdout == "1")
+    assert "refused" in compose("exec", "-T", "db", *fetch, code=1).stderr
     assert "inside" in step("containers", "manage")[0]
     (PROJECT / "hello@.container").write_text(step("containers", "file")[0])
     martlet("unit", "start", PROJECT / "hello@.container")

@@ -141,7 +141,7 @@ def test_down_and_up():
 @needs(test_it_is_installed)
 def test_confined():
     """The first installation of a confined project comes last, because PostgreSQL and Gitea change owners then."""
-    credential = SERVER.confine("--grant=port=222", "--grant=port=3000", "--grant=path=/etc/timezone:ro")
+    credential = SERVER.confine("--grant=port=222", "--grant=port=3000")
     push_a_commit()
     SERVER.move_and_restore(credential)
     push_a_commit()
