@@ -5,6 +5,7 @@ The tests run in order, on one machine.
 
 import contextlib
 import json
+import os
 import secrets
 import subprocess
 import sys
@@ -107,6 +108,8 @@ def machine():
     subprocess.check_output([MARTLET, "cluster", "init", folder, f"--member=n1={ADDRESS}", "--no-install"])
     config = folder / "member.yaml"
     config.write_text(config.read_text().replace("\nmartlet:\n", f"\nmartlet:\n  {SETTINGS[0]}\n"))
+    # One emulated processor needs seconds to reload systemd, which is longer than the client waits.
+    os.environ["MARTLET_VM_QEMU"] = "-smp\n2"
     vm("up", "1", "--image", image(), "--config", config, "--memory", "1536")
     with outside(registry.__file__, "serve", REGISTRY, FOLDER / "registry"):
         until("it takes units", lambda: "ready" in martlet("machine", "list", check=False), PATIENCE)
@@ -151,7 +154,9 @@ def test_a_confined_project_hurts_only_itself():
 def test_its_owner_can_free_space_and_remove_it():
     with serving("while it is removed"):
         compose("greedy", "stop", "memory", "forks", "flood", "layer")
-        compose("greedy", "exec", "-T", "volume", "sh", "-c", "rm /files/big; mkdir /files/big")
+        # The container may be restarting, because its shell ends when it cannot fork.
+        free = ("exec", "-T", "volume", "sh", "-c", "rm -rf /files/big && mkdir /files/big && echo freed")
+        until("the file is removed", lambda: "freed" in compose("greedy", *free, check=False), PATIENCE)
         until("the disk limit is not reached", lambda: "disk limit" not in causes())
         martlet("compose", "confine", "greedy", "--disk", "50M")
         size = ("exec", "-T", "volume", "stat", "-fc", "%b", "/files")
