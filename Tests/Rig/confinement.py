@@ -155,9 +155,10 @@ def test_every_unit_option_is_refused_or_harmless():
 
 @needs(test_a_running_project_is_confined_with_its_data)
 def test_the_machine_stops_what_has_lost_its_grant():
-    martlet("compose", "confine", "blog", "--grant", "port=2525")
-    file = save("mail.container", IDLE + "PublishPort=2525:25\n")
+    martlet("compose", "confine", "blog", "--grant", "port=2525", "--grant", "device=/dev/zero")
+    file = save("mail.container", IDLE + "PublishPort=2525:25\nAddDevice=/dev/zero:/dev/granted\n")
     deployer("unit", "start", "--namespace", "blog", file)
+    assert deployer("unit", "exec", "blog:mail", "--", "head", "-c1", "/dev/granted").stdout == "\0"
     home = machine("blog:mail")
     assert "need --grant port=2525" in martlet("compose", "confine", "blog", "--revoke", "port=2525", code=1).stderr
     # An empty record has no grant, as if a revocation had crossed the deployment.

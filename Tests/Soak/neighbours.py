@@ -165,6 +165,15 @@ def test_its_owner_can_free_space_and_remove_it():
     until("no limit is reached", lambda: "limit" not in causes())
 
 
+def test_a_granted_privileged_container_keeps_its_user_namespace_and_disk_limit():
+    martlet("compose", "confine", "trusted", "--disk", "50M", "--grant", "option=--privileged")
+    deploy("trusted", {"tool": WAIT}, privileged=True)
+    script = "cat /proc/self/uid_map; stat -fc %b /files"
+    _, root, _, blocks = compose("trusted", "exec", "-T", "tool", "sh", "-c", script).split()
+    assert root != "0" and int(blocks) == (50 << 20) // 4096
+    compose("trusted", "down", "--volumes", "--yes", "--timeout", "10m")
+
+
 def test_the_machine_survives_a_project_without_limits():
     daemons = "systemctl show --value --property=MainPID 'martlet-store@*' martlet-scheduler martlet-discovery"
     before = sh(daemons)

@@ -23,7 +23,12 @@ package enum QuotaHelper {
             }
             return try apply(to: arguments[arguments.count - 1]) { [] } ? 0 : unsupported
         } catch {
-            let line = "\(VolumeFailure.prefix)cannot apply the disk limit: \(error)\n"
+            let message = "cannot apply the disk limit: \(error)"
+            if arguments[2] == "container" {
+                // crun does not show what a hook prints.
+                _ = try? Tool.run(["systemd-cat", "-t", "martlet", "-p", "err", "echo", message])
+            }
+            let line = "\(VolumeFailure.prefix)\(message)\n"
             try? FileDescriptor(borrowing: 2).writeAll(Array(line.utf8))
             return 1
         }
@@ -44,7 +49,11 @@ package enum QuotaHelper {
     /// The container's state is on standard input; see "POSIX-platform Hooks" of the OCI runtime specification.
     private static func addContainer() throws {
         let state = try JSON(parsing: FileDescriptor(borrowing: 0).readAll(limit: 16 << 20))
-        let path = (state["bundle"]?.text ?? "") + "/config.json"
+        // crun names the bundle '/' after it has prepared the devices of a user namespace.
+        let bundle =
+            state["bundle"]?.text.flatMap { $0 == "/" ? nil : $0 }
+            ?? "\(ProjectQuota.storage)/overlay-containers/\(state["id"]?.text ?? "")/userdata"
+        let path = bundle + "/config.json"
         let configuration = try JSON(parsing: SmallFile.read(path, limit: 16 << 20))
         guard let namespace = configuration["annotations"]?[ContainerPaths.quotaAnnotation]?.text,
             !namespace.contains("/")
