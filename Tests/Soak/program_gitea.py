@@ -128,6 +128,7 @@ def test_the_way_back_beside_a_drain():
     assert version() == "1.25.4"
     assert all(name not in row["machines"] for row in services().values())
     push_a_commit()
+    martlet("machine", "uncordon", name)
 
 
 @needs(test_it_is_installed)
