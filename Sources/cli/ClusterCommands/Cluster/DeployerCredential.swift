@@ -78,7 +78,7 @@ struct DeployerCredential {
         guard !all.allSatisfy({ granted in own.contains { $0.key == granted.key } }) else { return }
         session.note(
             "warning: role '\(role)' has more than the project. See 'martlet role get \(role)'. "
-                + "To start anew, run 'martlet role delete \(role)' and then this command")
+                + "To reset it, run 'martlet role delete \(role)' and then this command")
     }
 
     private func addUser(exists: Bool) throws(CommandError) {
