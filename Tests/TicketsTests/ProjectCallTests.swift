@@ -103,4 +103,15 @@ import Wire
         #expect(missing?.message == "permission denied: user 'ci' may not " + words)
         #expect(missing?.grant == grant)
     }
+
+    @Test func aDeployerIsPointedToItsOwnProject() throws {
+        let refused = "permission denied: user 'ci' may not write"
+        let missing = try #require(MissingPermission(refused + " the cluster record 'units/src:a'"))
+        #expect(
+            missing.sentences(forDeployerOf: ["blog", "shop"])
+                == refused + " the units of 'src'. This user has 'blog', 'shop': add '--namespace "
+                + "blog', or 'name: blog' to the Compose file. Root allows more with "
+                + "'martlet role grant ROLE --units-of src'")
+        #expect(missing.sentences(forDeployerOf: ["blog", "src"]) == missing.sentences)
+    }
 }

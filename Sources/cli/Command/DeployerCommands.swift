@@ -1,6 +1,7 @@
 internal import BackupCommands
 internal import Base
 internal import ClusterCommands
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import ComposeCommands
@@ -43,15 +44,10 @@ struct DeployerCommands {
         }
     }
 
-    /// A checkout's folder often has another name than its project, and a grant is not the remedy.
     private func naming(_ projects: [String], in error: CommandError) -> CommandError {
-        let parts = error.message.split(separator: ". Root allows that", maxSplits: 1)
-        guard parts.count == 2, parts[1].contains("--units-of"), let own = projects.first,
-            !projects.contains(where: { parts[1].hasSuffix(" \($0)'") })
-        else { return error }
-        return .failed(
-            "\(parts[0]). This user has \(Formatting.names(projects)): add '--namespace \(own)', or "
-                + "'name: \(own)' to the Compose file. Root allows more\(parts[1])")
+        guard let missing = session.lastMissing else { return error }
+        let advice = missing.sentences(forDeployerOf: projects)
+        return CommandError(error.kind, error.message.replacing(missing.sentences, with: advice))
     }
 
     /// The role has these records, but only under the project's name.

@@ -76,4 +76,15 @@ package struct MissingPermission: Equatable, Sendable {
                 ?? "That takes the role 'root'")
             + (grant == "--machine-access shell" ? ", which makes the role root there" : "")
     }
+
+    /// The same for a user who has the roles of `projects`. A checkout's folder often has another name
+    /// than its project, and then a grant is not the remedy.
+    package func sentences(forDeployerOf projects: [String]) -> String {
+        guard let grant, grant.hasPrefix("--units-of "), let own = projects.first,
+            !projects.contains(where: { grant == "--units-of \($0)" })
+        else { return sentences }
+        let names = projects.map { "'\($0)'" }.joined(separator: ", ")
+        return "\(message). This user has \(names): add '--namespace \(own)', or 'name: \(own)' to "
+            + "the Compose file. Root allows more with 'martlet role grant ROLE \(grant)'"
+    }
 }

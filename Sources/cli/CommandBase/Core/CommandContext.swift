@@ -1,6 +1,6 @@
 package import Base
 package import Client
-internal import ClusterModel
+package import ClusterModel
 package import Daemon
 package import EventLoop
 package import TLS
@@ -20,6 +20,8 @@ package final class CommandContext {
     package private(set) var isClusterInDoubt = false
     /// The store has denied a call that the command needs.
     package private(set) var wasRefused = false
+    /// What the last refusal lacked, if it was one of Martlet's own keys.
+    package private(set) var lastMissing: MissingPermission?
     private var cachedClient: Client?
     /// Those that `client` has authenticated with.
     package private(set) var usedCredentials: Client::Credentials?
@@ -182,6 +184,7 @@ package final class CommandContext {
                 ". A worker's certificate gives access only to that worker's data: run this on a "
                 + "member, or use the config file written by 'martlet cluster init'"
         } else if failure.code == .notPermitted, let missing = MissingPermission(failure.message) {
+            lastMissing = missing
             message = "cannot \(what): \(missing.sentences)"
         } else if let advice = CommandContext.advice(
             failure, usesDefault: globalOptions.host == nil)
