@@ -343,7 +343,10 @@ let package = Package(
             ["Catalog", "Balance", "NetworkModel", "UnitFiles", "Wire", "Base"]),
         library(
             "discovery/Ingress",
-            ["HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration", "Wire", "Base"]),
+            [
+                "HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
         library("discovery/Proxy", ["CLinux", "CNFT", "EventLoop", "Base"]),
         library(
@@ -396,7 +399,10 @@ let package = Package(
             ]),
         library(
             "scheduler/Compose",
-            ["NetworkModel", "Containers", "Fleet", "YAML", "UnitFiles", "Wire", "Base"]),
+            [
+                "NetworkModel", "Containers", "Fleet", "YAML", "ServiceRegistration", "UnitFiles",
+                "Wire", "Base",
+            ]),
         library(
             "scheduler/VolumeFiles",
             [

@@ -149,7 +149,7 @@ enum ServiceRule {
     /// Units that are named after no program. Examples and the units of Container Linux start what they like.
     static let companions: Set = [
         "martlet-backup", "martlet-backup-volumes", "martlet-drain", "martlet-haproxy",
-        "martlet-patch", "martlet-stand-in", "martlet-update-fallback",
+        "martlet-patch", "martlet-stand-in", "martlet-update-fallback", "martlet-withdraw",
     ]
 
     static func violations(units: [SourceFile], programs: [String]) -> [String] {

@@ -42,11 +42,13 @@ import Wire
 
     @Test func onlyAnIngressMachineReadsTheKeysOfDomains() {
         let held = access().grants
-        let ingress = WorkerAccess(of: "w1", work: [], requests: [], held: held, isIngress: true)
+        let ingress = WorkerAccess(
+            of: "w1", work: [], requests: [], held: held, isIngress: true, passwords: ["shop:staff"]
+        )
         #expect(
             words(ingress.grants) == [
                 "read network/ingress/*", "read secrets/.ingress/*",
-                "readWrite network/ingress/floating",
+                "readWrite network/ingress/floating", "read secrets/shop:staff",
             ])
         #expect(access(held: held + ingress.grants).revocations == ingress.grants)
     }

@@ -64,6 +64,19 @@ import Wire
         #expect(try !isStale(dns, "10.24.17.1:20001") && isStale(dns, "10.24.17.1:20002"))
     }
 
+    @Test mutating func aPortOfTheIngressFollowsItsInstance() throws {
+        let port = IngressPort(name: "5353/udp", targets: [IngressTarget(service: "dns", port: 80)])
+        cluster.put(SystemKeys.ingressHead, IngressHead(machines: ["m1"], ports: [port]).encoded)
+        let old = cluster.run("dns", "dns.service", on: "m2") { $0.transport = .udp }
+        let own = "192.168.0.1:5353"
+        #expect(try !isStale(own, "10.24.17.9:80") && isStale(own, own))
+        cluster.put(old, nil)
+        cluster.run("dns", "dns.service", on: "m3") { $0.transport = .udp }
+        #expect(try isStale(own, "10.24.17.9:80") && !isStale(own, "10.24.18.9:80"))
+        #expect(
+            ["m1", "m2"].map { cluster.host($0).rules.contains("udp dport 5353") } == [true, false])
+    }
+
     @Test(arguments: [
         ("192.168.0.1:1514", "192.168.0.1:1514", true),
         ("192.168.0.1:1514", "10.24.16.6:514", true),

@@ -3,6 +3,7 @@ import Glibc
 import HostNetwork
 import NetworkModel
 import Testing
+import UnitFiles
 
 @Suite struct ParserFuzz {
     private static let pieces = [

@@ -127,6 +127,8 @@ def test_one_machine_orders_and_another_answers_the_challenge():
         assert curl("https://shop.test/", address, "-w", " %{http_version}").stdout == "one 2"
     moved = curl("http://shop.test/api?a=b", N2, "-w", "%{http_code} %{redirect_url}").stdout
     assert moved == "308 https://shop.test/api?a=b"
+    answers = {curl(f"{scheme}://shop.test/.well-known/acme-challenge/abcd").stdout for scheme in ("http", "https")}
+    assert [answer[:5] for answer in answers] == ["abcd."], answers
     assert query("secret", "list") == []
 
 

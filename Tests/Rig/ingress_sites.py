@@ -12,12 +12,18 @@ import threading
 
 # The image's haproxy is also the web server, because it keeps connections open.
 SERVER = """\
+global
+    tune.bufsize 73728
+    tune.http.maxhdr 500
 defaults
     mode http
     timeout client 1m
 frontend site
     bind ":${MARTLET_PORT}"
     http-request return status 200 content-type text/plain lf-string "%[req.hdrs]" if { path /headers }
+    http-request return status 200 content-type text/plain lf-string "%[pathq]" if { req.hdr(echo) path }
+    http-request return status 200 content-type text/plain lf-string "%[req.ver]" if { req.hdr(echo) version }
+    http-request return status 200 hdr set-cookie "%[req.fhdr(cookie)]" if { req.hdr(echo) cookie }
     http-request return status 200 content-type text/plain string "${TEXT}"
 """
 # It accepts the key of RFC 6455's example, and then echoes.
@@ -71,7 +77,7 @@ def load(host, ca, *addresses):
 
 def idle(host, ca, address):
     """Opens a WebSocket and an HTTP connection, and uses both again at the end of its input."""
-    tunnel, client = connect(address, f"ws.{host}", ca), http.client.HTTPConnection(host)
+    tunnel, client = (connect(address, f"ws.{host}", ca), http.client.HTTPConnection(host))
     key = "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13"
     upgrade = f"GET / HTTP/1.1\r\nHost: ws.{host}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n{key}\r\n\r\n"
     tunnel.sendall(upgrade.encode())

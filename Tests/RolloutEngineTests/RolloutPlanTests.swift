@@ -31,6 +31,15 @@ import Wire
         #expect(cluster.waves.dropFirst(2).prefix(2) == [["c"], ["b", "d"]])
     }
 
+    @Test func aWaveLeavesHalfOfTheIngressMachines() {
+        var cluster = Cluster(workers: ["a", "b", "c", "d"])
+        cluster.options.parallel = 2
+        cluster.view.apply(SystemKeys.ingressHead, IngressHead(machines: ["b", "c"]).encoded)
+        let waves = cluster.waves
+        #expect(!waves.contains { Set($0).isSuperset(of: ["b", "c"]) })
+        #expect(waves.contains { $0.count == 2 } && cluster.plan().blockers == [])
+    }
+
     @Test func aWaveNeedsRoomForItsUnits() {
         var cluster = Cluster(workers: ["a", "b", "c"])
         cluster.options.parallel = 2

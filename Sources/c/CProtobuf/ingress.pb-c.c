@@ -52,6 +52,51 @@ void   martlet__ingress__ingress_head__free_unpacked
   assert(message->base.descriptor == &martlet__ingress__ingress_head__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__ingress__ingress_port__init
+                     (Martlet__Ingress__IngressPort         *message)
+{
+  static const Martlet__Ingress__IngressPort init_value = MARTLET__INGRESS__INGRESS_PORT__INIT;
+  *message = init_value;
+}
+size_t martlet__ingress__ingress_port__get_packed_size
+                     (const Martlet__Ingress__IngressPort *message)
+{
+  assert(message->base.descriptor == &martlet__ingress__ingress_port__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__ingress__ingress_port__pack
+                     (const Martlet__Ingress__IngressPort *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__ingress__ingress_port__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__ingress__ingress_port__pack_to_buffer
+                     (const Martlet__Ingress__IngressPort *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__ingress__ingress_port__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Ingress__IngressPort *
+       martlet__ingress__ingress_port__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Ingress__IngressPort *)
+     protobuf_c_message_unpack (&martlet__ingress__ingress_port__descriptor,
+                                allocator, len, data);
+}
+void   martlet__ingress__ingress_port__free_unpacked
+                     (Martlet__Ingress__IngressPort *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__ingress__ingress_port__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__ingress__ingress_target__init
                      (Martlet__Ingress__IngressTarget         *message)
 {
@@ -502,7 +547,52 @@ void   martlet__ingress__ingress_status__free_unpacked
   assert(message->base.descriptor == &martlet__ingress__ingress_status__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_head__field_descriptors[3] =
+void   martlet__ingress__domain_failure__init
+                     (Martlet__Ingress__DomainFailure         *message)
+{
+  static const Martlet__Ingress__DomainFailure init_value = MARTLET__INGRESS__DOMAIN_FAILURE__INIT;
+  *message = init_value;
+}
+size_t martlet__ingress__domain_failure__get_packed_size
+                     (const Martlet__Ingress__DomainFailure *message)
+{
+  assert(message->base.descriptor == &martlet__ingress__domain_failure__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__ingress__domain_failure__pack
+                     (const Martlet__Ingress__DomainFailure *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__ingress__domain_failure__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__ingress__domain_failure__pack_to_buffer
+                     (const Martlet__Ingress__DomainFailure *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__ingress__domain_failure__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Ingress__DomainFailure *
+       martlet__ingress__domain_failure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Ingress__DomainFailure *)
+     protobuf_c_message_unpack (&martlet__ingress__domain_failure__descriptor,
+                                allocator, len, data);
+}
+void   martlet__ingress__domain_failure__free_unpacked
+                     (Martlet__Ingress__DomainFailure *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__ingress__domain_failure__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_head__field_descriptors[5] =
 {
   {
     "generation",
@@ -540,16 +630,42 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_head__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "ports",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Ingress__IngressHead, n_ports),
+    offsetof(Martlet__Ingress__IngressHead, ports),
+    &martlet__ingress__ingress_port__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "secrets",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressHead, n_secrets),
+    offsetof(Martlet__Ingress__IngressHead, secrets),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_head__field_indices_by_name[] = {
   0,   /* field[0] = generation */
   1,   /* field[1] = machines */
   2,   /* field[2] = orderer */
+  3,   /* field[3] = ports */
+  4,   /* field[4] = secrets */
 };
 static const ProtobufCIntRange martlet__ingress__ingress_head__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_head__descriptor =
 {
@@ -559,11 +675,75 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_head__descriptor =
   "Martlet__Ingress__IngressHead",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressHead),
-  3,
+  5,
   martlet__ingress__ingress_head__field_descriptors,
   martlet__ingress__ingress_head__field_indices_by_name,
   1,  martlet__ingress__ingress_head__number_ranges,
   (ProtobufCMessageInit) martlet__ingress__ingress_head__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_port__field_descriptors[3] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__IngressPort, name),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "namespace",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__IngressPort, namespace_),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "targets",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Ingress__IngressPort, n_targets),
+    offsetof(Martlet__Ingress__IngressPort, targets),
+    &martlet__ingress__ingress_target__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__ingress__ingress_port__field_indices_by_name[] = {
+  0,   /* field[0] = name */
+  1,   /* field[1] = namespace */
+  2,   /* field[2] = targets */
+};
+static const ProtobufCIntRange martlet__ingress__ingress_port__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__ingress__ingress_port__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.ingress.IngressPort",
+  "IngressPort",
+  "Martlet__Ingress__IngressPort",
+  "martlet.ingress",
+  sizeof(Martlet__Ingress__IngressPort),
+  3,
+  martlet__ingress__ingress_port__field_descriptors,
+  martlet__ingress__ingress_port__field_indices_by_name,
+  1,  martlet__ingress__ingress_port__number_ranges,
+  (ProtobufCMessageInit) martlet__ingress__ingress_port__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__ingress__ingress_target__field_descriptors[2] =
@@ -617,7 +797,7 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_target__descriptor =
   (ProtobufCMessageInit) martlet__ingress__ingress_target__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_rule__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_rule__field_descriptors[4] =
 {
   {
     "path",
@@ -643,15 +823,41 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_rule__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "options",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressRule, n_options),
+    offsetof(Martlet__Ingress__IngressRule, options),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "restricted_targets",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Ingress__IngressRule, n_restricted_targets),
+    offsetof(Martlet__Ingress__IngressRule, restricted_targets),
+    &martlet__ingress__ingress_target__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_rule__field_indices_by_name[] = {
+  2,   /* field[2] = options */
   0,   /* field[0] = path */
+  3,   /* field[3] = restricted_targets */
   1,   /* field[1] = targets */
 };
 static const ProtobufCIntRange martlet__ingress__ingress_rule__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_rule__descriptor =
 {
@@ -661,7 +867,7 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_rule__descriptor =
   "Martlet__Ingress__IngressRule",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressRule),
-  2,
+  4,
   martlet__ingress__ingress_rule__field_descriptors,
   martlet__ingress__ingress_rule__field_indices_by_name,
   1,  martlet__ingress__ingress_rule__number_ranges,
@@ -796,7 +1002,7 @@ const ProtobufCMessageDescriptor martlet__ingress__domain_record__descriptor =
   (ProtobufCMessageInit) martlet__ingress__domain_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_descriptors[6] =
 {
   {
     "directory",
@@ -858,6 +1064,18 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "trusted_proxies",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressSettings, n_trusted_proxies),
+    offsetof(Martlet__Ingress__IngressSettings, trusted_proxies),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_settings__field_indices_by_name[] = {
   1,   /* field[1] = contact */
@@ -865,11 +1083,12 @@ static const unsigned martlet__ingress__ingress_settings__field_indices_by_name[
   2,   /* field[2] = directory_ca */
   4,   /* field[4] = floating_address */
   3,   /* field[3] = selector */
+  5,   /* field[5] = trusted_proxies */
 };
 static const ProtobufCIntRange martlet__ingress__ingress_settings__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_settings__descriptor =
 {
@@ -879,7 +1098,7 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_settings__descriptor 
   "Martlet__Ingress__IngressSettings",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressSettings),
-  5,
+  6,
   martlet__ingress__ingress_settings__field_descriptors,
   martlet__ingress__ingress_settings__field_indices_by_name,
   1,  martlet__ingress__ingress_settings__number_ranges,
@@ -1220,7 +1439,7 @@ const ProtobufCMessageDescriptor martlet__ingress__order_record__descriptor =
   (ProtobufCMessageInit) martlet__ingress__order_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_descriptors[8] =
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_descriptors[9] =
 {
   {
     "is_serving",
@@ -1318,9 +1537,22 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "domain_failures",
+    9,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Ingress__IngressStatus, n_domain_failures),
+    offsetof(Martlet__Ingress__IngressStatus, domain_failures),
+    &martlet__ingress__domain_failure__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_status__field_indices_by_name[] = {
   4,   /* field[4] = certificates */
+  8,   /* field[8] = domain_failures */
   2,   /* field[2] = failure */
   7,   /* field[7] = floating_failure */
   1,   /* field[1] = generation */
@@ -1332,7 +1564,7 @@ static const unsigned martlet__ingress__ingress_status__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__ingress__ingress_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor =
 {
@@ -1342,10 +1574,61 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor =
   "Martlet__Ingress__IngressStatus",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressStatus),
-  8,
+  9,
   martlet__ingress__ingress_status__field_descriptors,
   martlet__ingress__ingress_status__field_indices_by_name,
   1,  martlet__ingress__ingress_status__number_ranges,
   (ProtobufCMessageInit) martlet__ingress__ingress_status__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__ingress__domain_failure__field_descriptors[2] =
+{
+  {
+    "domain",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__DomainFailure, domain),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__DomainFailure, reason),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__ingress__domain_failure__field_indices_by_name[] = {
+  0,   /* field[0] = domain */
+  1,   /* field[1] = reason */
+};
+static const ProtobufCIntRange martlet__ingress__domain_failure__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__ingress__domain_failure__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.ingress.DomainFailure",
+  "DomainFailure",
+  "Martlet__Ingress__DomainFailure",
+  "martlet.ingress",
+  sizeof(Martlet__Ingress__DomainFailure),
+  2,
+  martlet__ingress__domain_failure__field_descriptors,
+  martlet__ingress__domain_failure__field_indices_by_name,
+  1,  martlet__ingress__domain_failure__number_ranges,
+  (ProtobufCMessageInit) martlet__ingress__domain_failure__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

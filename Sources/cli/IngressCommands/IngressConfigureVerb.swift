@@ -17,13 +17,17 @@ package struct IngressConfigureVerb: Verb {
             "Serve the domains only on labelled machines",
             "martlet ingress configure --machines role=edge"),
         Example(
+            "Trust a load balancer on the private network",
+            "martlet ingress configure --trusted-proxies 10.0.0.2"),
+        Example(
             "Order from a private CA",
             "martlet ingress configure --acme-directory https://ca.internal/directory --acme-ca ca.pem"
         ),
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "configure", "Show or change the ingress machines, the CA and the floating address.",
+            "configure",
+            "Show or change the ingress machines, the CA, trusted proxies and the floating address.",
             more: """
                 The value 'default' resets a setting. By default every machine is an ingress \
                 machine, and certificates are ordered from Let's Encrypt, whose subscriber \
@@ -51,6 +55,12 @@ package struct IngressConfigureVerb: Verb {
             "An unused IPv4 address on the machines' network, which one healthy ingress machine "
                 + "has at a time.", valueName: "address"))
     package var floatingAddress: String?
+    @Option(
+        help: ArgumentHelp(
+            "The load balancers or CDN whose X-Forwarded-For, X-Forwarded-Proto and PROXY protocol "
+                + "count: addresses or ranges, separated by commas or spaces. May be repeated.",
+            valueName: "ranges"))
+    package var trustedProxies: [String] = []
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -76,6 +86,13 @@ package struct IngressConfigureVerb: Verb {
         IngressConfigureVerb.show(settings, session)
     }
 
+    /// Nil if the option is not given. Providers publish their ranges one on a line.
+    private var proxies: [String]? {
+        guard trustedProxies != [IngressConfigureVerb.reset] else { return [] }
+        let words = trustedProxies.flatMap { $0.split { $0.isWhitespace || $0 == "," } }
+        return trustedProxies.isEmpty ? nil : words.map { $0.lowercased() }.withoutRepeats
+    }
+
     private func validateValues() throws(CommandError) {
         let given = { (value: String?) in value == IngressConfigureVerb.reset ? nil : value }
         if let url = given(acmeDirectory), !AcmeDirectory.isValid(url) {
@@ -90,6 +107,18 @@ package struct IngressConfigureVerb: Verb {
             throw .usage(
                 "invalid --floating-address '\(address.printable)': expected an IPv4 address")
         }
+        if let range = proxies?.first(where: { AddressFamily(range: $0) == nil }) {
+            throw .usage(
+                "invalid --trusted-proxies '\(range.printable)': expected an address, or a range "
+                    + "such as 10.0.0.0/8")
+        }
+        guard
+            trustedProxies.isEmpty || trustedProxies == [IngressConfigureVerb.reset]
+                || (1...IngressLimits.trustedProxies).contains(proxies?.count ?? 0)
+        else {
+            throw .usage(
+                "--trusted-proxies takes 1 to \(IngressLimits.trustedProxies) ranges, or 'default'")
+        }
         for text in machines where machines != [IngressConfigureVerb.reset] {
             do { _ = try Requirement(text) } catch { throw .usage(error.message.printable) }
         }
@@ -103,6 +132,7 @@ package struct IngressConfigureVerb: Verb {
         new.directoryCa = authorities ?? (new.directory == old.directory ? old.directoryCa : "")
         new.contact = value(acmeContact) ?? old.contact
         new.floatingAddress = value(floatingAddress) ?? old.floatingAddress
+        new.trustedProxies = proxies ?? old.trustedProxies
         if !machines.isEmpty { new.selector = machines.filter { $0 != IngressConfigureVerb.reset } }
         return new
     }
@@ -129,6 +159,7 @@ package struct IngressConfigureVerb: Verb {
             ("acme-contact", settings.contact, "none"),
             ("acme-ca", authorities.joined(separator: ", "), "the system's"),
             ("floating-address", settings.floatingAddress, "none"),
+            ("trusted-proxies", settings.trustedProxies.joined(separator: " "), "none"),
         ]
         var table = Table(["SETTING", "VALUE"])
         for (name, value, absent) in rows { table.add([name, value.isEmpty ? absent : value]) }
@@ -138,6 +169,7 @@ package struct IngressConfigureVerb: Verb {
             ("acme_directory", .string(AcmeDirectory(settings).url)),
             ("acme_contact", text(settings.contact)), ("acme_ca", text(settings.directoryCa)),
             ("floating_address", text(settings.floatingAddress)),
+            ("trusted_proxies", .array(settings.trustedProxies.map(JSON.string))),
         ])
         session.print(json, or: table.text)
     }

@@ -16,8 +16,9 @@ package struct IngressListVerb: Verb {
     ]
     package static var configuration: CommandConfiguration {
         entry(
-            "list", "List the domains, whether each is served, and its certificate.",
-            more: "A service gets a domain with Domain= in its [X-Service] section.",
+            "list", "List the domains and ports, whether each is served, and its certificate.",
+            more:
+                "A service gets a domain with Domain=, and a port with IngressPort=, in its [X-Service] section.",
             aliases: ["ls"])
     }
     @OptionGroup package var globalOptions: GlobalOptions
@@ -93,6 +94,8 @@ extension DomainStatus.Certificate {
         case .pending(let reason): ("pending", reason, nil)
         case .failed(let reason): ("failed", reason, nil)
         case .selfSigned(let reason): ("self-signed", reason + "; HTTP is served too", nil)
+        case .external: ("external", nil, nil)
+        case .unneeded: ("none", nil, nil)
         }
     }
 }

@@ -100,6 +100,10 @@ package struct ConfinedProjects {
         view.confinements[project]?.allowedKeys(of: project).permits(host: host) ?? true
     }
 
+    package func permits(port: PortRange, in project: String) -> Bool {
+        view.confinements[project]?.allowedKeys(of: project).permits(port: port) ?? true
+    }
+
     /// Why a deployment that has written no unit yet cannot have its units, by project.
     package var deploymentRefusals: [String: String] {
         var refusals: [String: String] = [:]

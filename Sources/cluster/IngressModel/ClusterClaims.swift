@@ -23,8 +23,10 @@ struct ClusterClaims: Sendable {
     /// Only the files that have changed since the last call are parsed.
     mutating func read(_ view: ClusterView) {
         let earlier = exchange(&parsed, with: [:])
-        let isPermitted = { (claim: DomainClaim) in
-            ConfinedProjects(view).permits(host: claim.domain.host, in: claim.namespace)
+        let isPermitted = { (claim: DomainClaim) -> Bool in
+            let confined = ConfinedProjects(view)
+            return claim.domain.port.map { confined.permits(port: $0, in: claim.namespace) }
+                ?? confined.permits(host: claim.domain.host, in: claim.namespace)
         }
         let files = view.desiredStates.map { unit, desired in
             var previous = desired

@@ -12,22 +12,28 @@ package struct DomainClaim: Equatable, Sendable {
     /// Empty for a unit that has none.
     package let namespace: String
     let target: IngressTarget
+    let options: DomainOptions
+
+    /// The secret with its passwords, by its name in the whole cluster.
+    var secret: String? { options.secret(in: namespace) }
 
     /// The wildcard that would match its host.
     var wildcard: String? { ServiceDomain.wildcard(of: domain.host) }
 
     package static func all(of unit: String, _ desired: DesiredUnitRecord) -> [DomainClaim] {
-        guard desired.text.utf8.contains("Domain".utf8), let name = UnitName(exactly: unit) else {
-            return []
-        }
+        guard ["Domain", "IngressPort"].contains(where: { desired.text.utf8.contains($0.utf8) }),
+            let name = UnitName(exactly: unit)
+        else { return [] }
         let services = ServiceSections.declared(in: desired.text, of: name) {
             desired.instanceCount(UnitSpec(desired.text, of: name)) ?? 0
         }
         let namespace = ServiceID.namespace(of: unit)
         return services.flatMap { service in
             let target = IngressTarget(service: service.name, port: UInt32(service.port))
-            return service.domains.map {
-                DomainClaim(domain: $0, unit: unit, namespace: namespace, target: target)
+            return service.ingressEntries.map {
+                DomainClaim(
+                    domain: $0.domain, unit: unit, namespace: namespace, target: target,
+                    options: $0.options)
             }
         }
     }
@@ -39,6 +45,8 @@ package struct DomainOwners {
     /// For each wildcard, a claim of each namespace that has a name which it would match.
     private var below: [String: [String: DomainClaim]] = [:]
     private var paths: [String: Set<String>] = [:]
+    private var ports = 0
+    private var secrets: Set<String> = []
 
     package init() {}
 
@@ -49,7 +57,8 @@ package struct DomainOwners {
         for claim in claims {
             guard let reason = add(claim), !named.contains("\(claim.domain) \(claim.namespace)")
             else { continue }
-            return "'\(claim.unit)' cannot have the domain '\(claim.domain)': \(reason)"
+            return
+                "'\(claim.unit)' cannot have \(ServiceDomain.title(of: "\(claim.domain)")): \(reason)"
         }
         return nil
     }
@@ -63,15 +72,27 @@ package struct DomainOwners {
             + (owners[host] == nil ? below[host] ?? [:] : [:]).values.sorted { $0.unit < $1.unit }
         if let rival = rivals.first(where: { $0.namespace != claim.namespace }) {
             return "'\(rival.domain.host)' belongs to '\(rival.unit)', and two namespaces cannot "
-                + "share a domain"
+                + "share a \(claim.domain.port == nil ? "domain" : "port")"
         }
         guard owners[host] != nil || owners.count < IngressLimits.hosts else {
             return "a cluster can have \(IngressLimits.hosts) hosts at most"
         }
         guard paths[host]?.contains(path) == true || paths[host]?.count ?? 0 < IngressLimits.paths
         else { return "a host can have \(IngressLimits.paths) paths at most" }
+        let isNewPort = owners[host] == nil && claim.domain.port != nil
+        guard !isNewPort || ports < IngressLimits.ports else {
+            return "the ingress can have \(IngressLimits.ports) ports at most"
+        }
+        if let secret = claim.secret {
+            guard secrets.contains(secret) || secrets.count < IngressLimits.secrets else {
+                return
+                    "the domains can have \(IngressLimits.secrets) secrets with passwords at most"
+            }
+            secrets.insert(secret)
+        }
         paths[host, default: []].insert(path)
         guard owners[host] == nil else { return nil }
+        if isNewPort { ports += 1 }
         owners[host] = claim
         if let wildcard { below[wildcard, default: [:]][claim.namespace] = claim }
         return nil

@@ -24,6 +24,10 @@ package struct DomainStatus: Equatable, Sendable {
         case failed(String)
         /// None is needed for a local name, and the text says why none is ordered.
         case selfSigned(String)
+        /// TLS ends in front of the cluster.
+        case external
+        /// It is a port, whose bytes the ingress passes on unchanged.
+        case unneeded
     }
 
     package let host: String
@@ -34,7 +38,10 @@ package struct DomainStatus: Equatable, Sendable {
     package let serving: Serving
     package let certificate: Certificate
 
-    package var url: String { "https://\(host)\(path)/" }
+    package var isPort: Bool { IngressRecords.isPort(host) }
+
+    /// For a port it is such as "2222/tcp".
+    package var url: String { isPort ? host : "https://\(host)\(path)/" }
 
     /// Whether waiting is expected to change nothing more.
     package var isSettled: Bool {
@@ -69,10 +76,22 @@ extension ClusterView {
         (network.ingress?.machines ?? []).filter { machines[$0] != nil }
     }
 
+    /// Why an ingress machine that is online does not serve a domain or a port, by its name.
+    package var domainFailures: [String: String] {
+        let all = ingressMachines.flatMap { name in
+            (ingress.statuses[name]?.domainFailures ?? []).map {
+                ($0.domain, "'\(name)' cannot serve it: \($0.reason)")
+            }
+        }
+        return Dictionary(all) { first, _ in first }
+    }
+
     /// What the store has for the host, whether or not the machines have it yet.
     package func certificateState(of host: String, _ index: CertificateIndex, at now: Instant)
         -> DomainStatus.Certificate
     {
+        guard !IngressRecords.isPort(host) else { return .unneeded }
+        guard !ingress.endsTLSInFront(of: host) else { return .external }
         let best = index.best(for: host, at: now)?.certificate
         let refusal = ingress.refusalToOrder(host, index)
         let failure = refusal == nil ? orderFailure(of: host, at: now) : nil
@@ -114,9 +133,10 @@ private struct ServedState {
     /// For each certificate and each domain without an instance, the machines that report it.
     private var holders: [String: Int] = [:]
     private var unavailable: Set<String> = []
+    private let failures: [String: String]
 
     init(_ view: ClusterView) {
-        self.view = view
+        (self.view, failures) = (view, view.domainFailures)
         statuses = view.ingressMachines.map { ($0, view.ingress.statuses[$0] ?? IngressStatus()) }
         for (_, status) in statuses where status.failure.isEmpty {
             for id in Set(status.certificates) { holders[id, default: 0] += 1 }
@@ -128,7 +148,7 @@ private struct ServedState {
     func serving(of claims: [DomainClaim]) -> DomainStatus.Serving {
         let domain = claims[0].domain
         let record = view.ingress.domains[domain.host] ?? DomainRecord()
-        let targets = record.rules.first { $0.path == domain.path }?.targets ?? []
+        let targets = record.rules.first { $0.path == domain.path }?.services ?? []
         guard record.namespace == claims[0].namespace,
             claims.allSatisfy({ targets.contains($0.target) })
         else {
@@ -139,6 +159,7 @@ private struct ServedState {
         if let broken = statuses.first(where: { !$0.status.failure.isEmpty }) {
             return .failed("'\(broken.machine)' cannot serve it: \(broken.status.failure)")
         }
+        if let failure = failures[domain.description] { return .failed(failure) }
         let late = statuses.first {
             !$0.status.isServing || $0.status.generation < record.generation
         }

@@ -23,6 +23,11 @@ package enum IngressLimits {
     /// The hosts of a cluster, and the paths of one host.
     package static let hosts = 1_000
     package static let paths = 100
+    /// The ports besides 80 and 443, and the secrets with passwords.
+    package static let ports = 100
+    package static let secrets = 100
+    /// The ranges of trusted proxies.
+    package static let trustedProxies = 200
     /// The units that a host's record lists as refused.
     static let refusals = 10
     /// The records in one transaction of the plan.

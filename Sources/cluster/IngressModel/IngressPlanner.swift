@@ -18,7 +18,7 @@ package struct IngressPlanner: Sendable {
         case .machines, .marks, .nodes: !view.ingress.domains.isEmpty
         case .network:
             key == SystemKeys.ingressHead || key == SystemKeys.ingressSettings
-                || key.starts(with: SystemKeys.domains)
+                || key.starts(with: SystemKeys.domains) || key.starts(with: SystemKeys.ingressPorts)
         default: false
         }
     }
@@ -31,12 +31,12 @@ package struct IngressPlanner: Sendable {
         let isServed = domains.values.contains { !$0.rules.isEmpty }
         let head = IngressHead(
             generation: generation, machines: isServed ? IngressPlanner.machines(view) : [],
-            orderer: isServed ? leader : "")
+            orderer: isServed ? leader : "", ports: IngressPlanner.ports(domains),
+            secrets: IngressPlanner.secrets(domains))
         let changes = IngressPlanner.changes(view, domains)
-        guard
-            !changes.isEmpty || head.machines != old?.machines ?? []
-                || head.orderer != old?.orderer ?? ""
-        else { return nil }
+        var previous = old ?? IngressHead()
+        previous.generation = generation
+        guard !changes.isEmpty || head != previous else { return nil }
         let key = SystemKeys.ingressHead
         let guardOfHead =
             old.map { Compare(target: .value, key: key, value: $0.encoded) }
@@ -54,8 +54,24 @@ package struct IngressPlanner: Sendable {
         let hosts =
             old.keys.filter { new[$0] == nil }.sorted()
             + new.keys.filter { new[$0] != old[$0] }.sorted()
-        return hosts.map { Operation.write(SystemKeys.domains + $0.utf8, new[$0]?.encoded) }
+        return hosts.map { Operation.write(IngressRecords.key(ofHost: $0), new[$0]?.encoded) }
             + removed.map { Operation.delete(SystemKeys.ingressStatuses + $0.utf8) }
+    }
+
+    private static func ports(_ domains: [String: DomainRecord]) -> [IngressPort] {
+        domains.filter { IngressRecords.isPort($0.key) }.sorted { $0.key < $1.key }
+            .compactMap { name, record in
+                record.rules.first.map {
+                    IngressPort(name: name, namespace: record.namespace, targets: $0.services)
+                }
+            }
+    }
+
+    private static func secrets(_ domains: [String: DomainRecord]) -> [String] {
+        let names = domains.values.flatMap { record in
+            record.rules.compactMap { $0.knownOptions?.secret(in: record.namespace) }
+        }
+        return Set(names).sorted()
     }
 
     private static func knownMachines(_ view: ClusterView) -> Set<String> {
@@ -110,8 +126,6 @@ extension DomainRecord {
         if index == rules.count || rules[index].path != path {
             rules.insert(IngressRule(path: path), at: index)
         }
-        if !rules[index].targets.contains(claim.target) {
-            rules[index].targets.append(claim.target)
-        }
+        rules[index].add(claim)
     }
 }

@@ -6,7 +6,9 @@ extension IngressRecords {
     package var directory: AcmeDirectory { AcmeDirectory(settings) }
 
     /// The hosts that are served, sorted.
-    package var hosts: [String] { domains.filter { !$0.value.rules.isEmpty }.keys.sorted() }
+    package var hosts: [String] {
+        domains.filter { !$0.value.rules.isEmpty && !IngressRecords.isPort($0.key) }.keys.sorted()
+    }
 
     /// The host's record for the present directory. The attempts at another one do not count.
     package func order(of host: String) -> OrderRecord {
@@ -17,7 +19,9 @@ extension IngressRecords {
 
     /// Why no certificate is ordered for the host; nil if one is.
     package func refusalToOrder(_ host: String, _ index: CertificateIndex) -> String? {
-        index.hasOwn(for: host) ? "it has a certificate of your own" : directory.refusal(of: host)
+        if endsTLSInFront(of: host) { return "its TLS ends in front of the cluster" }
+        return index.hasOwn(for: host)
+            ? "it has a certificate of your own" : directory.refusal(of: host)
     }
 
     /// When the host's next order may begin, unless `refusalToOrder` has a reason.

@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import NetworkModel
+internal import UnitFiles
 internal import Wire
 
 /// The cluster's range, and each machine's address, subnet and key.

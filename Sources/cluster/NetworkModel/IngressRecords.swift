@@ -1,8 +1,10 @@
 internal import Base
+package import UnitFiles
 package import Wire
 
 /// The records of the ingress besides its head and its secrets; see proto/ingress.proto.
 package struct IngressRecords: Equatable, Sendable {
+    /// By host. That of a port is such as "2222/tcp".
     package var domains: [String: DomainRecord] = [:]
     package var settings = IngressSettings()
     package var account: AcmeAccount?
@@ -17,6 +19,13 @@ package struct IngressRecords: Equatable, Sendable {
     package static func owns(_ key: [UInt8]) -> Bool {
         key.starts(with: SystemKeys.ingress) || key.starts(with: SystemKeys.ingressStatuses)
     }
+
+    /// Ports have keys of their own, so that an earlier release orders no certificate for them.
+    package static func key(ofHost host: String) -> [UInt8] {
+        (isPort(host) ? SystemKeys.ingressPorts : SystemKeys.domains) + host.utf8
+    }
+
+    package static func isPort(_ host: String) -> Bool { host.utf8.contains(UInt8(ascii: "/")) }
 
     /// `value` is nil for a deleted key.
     package mutating func apply(_ key: [UInt8], _ value: [UInt8]?) {
@@ -34,7 +43,7 @@ package struct IngressRecords: Equatable, Sendable {
             account = message()
         } else if key == SystemKeys.floatingAddress {
             floatingHolder = value.map { String(decoding: $0, as: UTF8.self) }
-        } else if let host = name(SystemKeys.domains) {
+        } else if let host = name(SystemKeys.domains) ?? name(SystemKeys.ingressPorts) {
             domains[host] = message()
         } else if let host = name(SystemKeys.certificateOrders) {
             orders[host] = message()
@@ -67,5 +76,12 @@ extension IngressHead {
     /// Whether the machine serves domains or orders their certificates.
     package func involves(_ machine: String) -> Bool {
         orderer == machine || machines.contains(machine)
+    }
+}
+
+extension IngressPort {
+    /// Nil if its name is invalid.
+    package var port: PortRange? {
+        (try? PortRange(name)).flatMap { $0.numbers.count == 1 ? $0 : nil }
     }
 }

@@ -8,14 +8,14 @@ internal import Wire
 extension UnitChange {
     /// Refuses a domain of another namespace, and a host port that the ingress needs on every machine.
     ///
-    /// `stored` is called only if a new or changed file has a domain, or the host port 80 or 443.
+    /// `stored` is called only if a new or changed file has a domain or a host port.
     /// `hasSelector` says whether only some machines are ingress machines, and is called only for a port.
     package static func domainConflicts(
         in changes: [UnitChange], stored: () -> [String: StoredUnitSpec], hasSelector: () -> Bool
     ) -> (warnings: [String], refusal: String?) {
         let changes = changes.filter { $0.new?.text != $0.old?.spec.text }
         let new = IngressUse(changes.compactMap { one in one.new.map { (one.name, $0) } })
-        guard !new.claims.isEmpty || new.port != nil else { return ([], nil) }
+        guard !new.claims.isEmpty || !new.hostPorts.isEmpty else { return ([], nil) }
         let changed = Set(changes.map(\.name.description))
         let others = IngressUse(
             stored().filter { !changed.contains($0.key) }.sorted { $0.key < $1.key }
@@ -24,36 +24,51 @@ extension UnitChange {
         var owners = DomainOwners()
         for claim in others.claims { _ = owners.add(claim) }
         if let refusal = owners.add(new.claims, namedBefore: old.claims) { return ([], refusal) }
-        guard let claim = new.claims.first ?? others.claims.first,
-            let port = new.port ?? others.port
+        guard
+            let conflict = new.conflict(with: new) ?? new.conflict(with: others)
+                ?? others.conflict(with: new)
         else { return ([], nil) }
-        let conflict =
-            "'\(port.unit)' has the host port \(port.number), which the ingress needs for the "
-            + "domain '\(claim.domain)' of '\(claim.unit)'"
         guard !hasSelector() else {
             return (["\(conflict); keep it off the ingress machines"], nil)
         }
         return (
             [],
-            "\(conflict). Give it a Domain= instead of the port, or keep the ingress off its "
-                + "machines with 'martlet ingress configure --machines'"
+            "\(conflict). Give it a Domain= or an IngressPort= instead of the port, or keep the "
+                + "ingress off its machines with 'martlet ingress configure --machines'"
         )
     }
 }
 
-/// The domains of some units, and the first of them that has a port of the ingress.
+/// The domains and the host ports of some units.
 private struct IngressUse {
     var claims: [DomainClaim] = []
-    var port: (unit: UnitName, number: UInt16)?
+    /// The first unit that has each.
+    var hostPorts: [PortRange: UnitName] = [:]
 
     init(_ units: [(UnitName, DesiredUnitRecord)]) {
         for (name, desired) in units {
             claims += DomainClaim.all(of: name.description, desired)
-            guard port == nil else { continue }
             let spec = UnitSpec(desired.text, of: name)
-            port = IngressHost.ports
-                .first { spec.ports.contains($0) && !spec.optionalPorts.contains($0) }
-                .map { (name, $0) }
+            let udp = spec.publicPorts.filter(\.isUDP)
+            for number in spec.ports where !spec.optionalPorts.contains(number) {
+                let port = PortRange(number, isUDP: udp.contains { $0.numbers.contains(number) })
+                hostPorts[port] = hostPorts[port] ?? name
+            }
         }
+    }
+
+    /// A host port of `other` that the ingress needs for one of these claims. It opens 80 and 443
+    /// for any claim.
+    func conflict(with other: IngressUse) -> String? {
+        for claim in claims {
+            let needed =
+                [claim.domain.port].compactMap { $0 } + IngressHost.ports.map { PortRange($0) }
+            for port in needed {
+                guard let unit = other.hostPorts[port] else { continue }
+                return "'\(unit)' has the host port \(port.span), which the ingress needs for "
+                    + "\(ServiceDomain.title(of: "\(claim.domain)")) of '\(claim.unit)'"
+            }
+        }
+        return nil
     }
 }

@@ -2,6 +2,7 @@ internal import Base
 internal import ClusterModel
 internal import IngressModel
 internal import NetworkModel
+internal import ServiceRegistration
 internal import Wire
 
 extension ClusterView {
@@ -14,7 +15,7 @@ extension ClusterView {
         let ofCluster = [noIngressMachine, floatingAddress].compactMap {
             $0?.excused(if: !reboots.machines.isEmpty)
         }
-        return ofMachines + ofCluster + refusedDomains
+        return ofMachines + ofCluster + refusedDomains + unservedDomains
             + ingress.hosts.compactMap { certificate(ofHost: $0, index, at: now) }
     }
 
@@ -31,7 +32,8 @@ extension ClusterView {
     }
 
     private var noIngressMachine: Finding? {
-        guard !ingress.hosts.isEmpty, ingressMachines.isEmpty else { return nil }
+        guard ingressMachines.isEmpty, ingress.domains.values.contains(where: { !$0.rules.isEmpty })
+        else { return nil }
         let labels = ingress.settings.selector.joined(separator: ", ")
         let problem = Problem(
             "ingress", .ingressDown, .error, .init(.cluster, "cluster"),
@@ -66,9 +68,21 @@ extension ClusterView {
                     Problem(
                         "domain/\(host)/\(claim.unit)", .domainRefused, .error,
                         .init(.unit, claim.unit),
-                        "cannot have the domain '\(host)': \(claim.reason)",
+                        "cannot have \(ServiceDomain.title(of: host)): \(claim.reason)",
                         run: "martlet ingress list"))
             }
+        }
+    }
+
+    private var unservedDomains: [Finding] {
+        domainFailures.compactMap { name, reason in
+            let host = ingress.domains[name] == nil ? String(name.prefix { $0 != "/" }) : name
+            guard ingress.domains[host] != nil else { return nil }
+            let problem = Problem(
+                "domain-unserved/\(name)", .domainUnserved, .error, .init(.domain, host),
+                "is not served\(name == host ? "" : " at \(name)"): \(reason)",
+                run: "martlet ingress list")
+            return Finding(problem, after: Limits.reaction)
         }
     }
 
@@ -84,7 +98,7 @@ extension ClusterView {
                     : "martlet ingress certificate add --help")
         }
         switch certificateState(of: host, index, at: now) {
-        case .selfSigned: return nil
+        case .selfSigned, .external, .unneeded: return nil
         case .failed(let reason):
             return Finding(
                 problem(.certificateMissing, .error, "has no valid certificate: \(reason)"))

@@ -173,7 +173,7 @@ extension ProjectKeys {
             guard let name = UnitName(exactly: unit), name.namespace == project[...] else {
                 return []
             }
-            return UnitSpec(spec.text, of: name).secrets
+            return UnitFile(spec.text).neededSecrets(of: name)
         }
     }
 
@@ -195,7 +195,7 @@ extension DeployedUnits {
         return Hash64.of(Array(parts.sorted().joined(separator: "\0").utf8)) | 1
     }
 
-    var secrets: [String] { files.flatMap { UnitSpec($1, of: $0).secrets }.withoutRepeats }
+    var secrets: [String] { files.flatMap { UnitFile($1).neededSecrets(of: $0) }.withoutRepeats }
 
     var images: [String] {
         files.flatMap { name, text in

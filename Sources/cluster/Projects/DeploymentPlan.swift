@@ -393,7 +393,8 @@ package struct DeploymentPlan {
         let planned = entries.flatMap { entry in
             [entry.wanted, entry.before].compactMap { $0.map { (entry.name, $0.text) } }
         }
-        return Set(keys.secrets(usedIn: view) + planned.flatMap { UnitSpec($1, of: $0).secrets })
+        return Set(
+            keys.secrets(usedIn: view) + planned.flatMap { UnitFile($1).neededSecrets(of: $0) })
     }
 }
 

@@ -48,7 +48,7 @@ extension DeploymentPlan {
         }
         let hasPeers = domains.isEmpty && entries.contains { $0.service.isPeer(of: entry.service) }
         return Outage(
-            service: request.name, domains: domains.map(\.value),
+            service: request.name, domains: domains.flatMap { IngressWords($0.value).names },
             remedy: replaced != nil || hasPeers ? nil : request.remedy,
             isReplaced: replaced != nil, hasPeers: hasPeers)
     }

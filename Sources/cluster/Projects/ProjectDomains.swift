@@ -63,9 +63,10 @@ extension ProjectDomain {
 
     /// One line for a terminal.
     package var summary: String {
+        let name = url.hasPrefix("https://") ? url : "port \(url) of the ingress machines"
         let remark =
             isStopped
             ? " (its service is stopped)" : isSelfSigned ? " (self-signed certificate)" : ""
-        return TerminalText.escape(trouble.isEmpty ? url + remark : "\(url) \(trouble)")
+        return TerminalText.escape(trouble.isEmpty ? name + remark : "\(name) \(trouble)")
     }
 }

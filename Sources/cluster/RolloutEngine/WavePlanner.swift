@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import NetworkModel
 internal import Placement
 internal import Records
 internal import UnitFiles
@@ -97,6 +98,12 @@ struct WavePlanner {
     private mutating func account(for entry: inout Entry) -> String? {
         let isPaired = state.switches.pairs(entry.machine, with: state.survey.goingDown)
         var obstacle = isPaired ? "a volume and its standby copy would both be down" : nil
+        let ingress = view.network.ingress?.machines.filter { view.machines[$0] != nil } ?? []
+        if ingress.contains(entry.machine),
+            2 * (ingress.count(where: state.survey.goingDown.contains) + 1) > max(ingress.count, 2)
+        {
+            obstacle = "more than half of the ingress machines would be down"
+        }
         for (unit, _) in entry.switches {
             state.survey.unitsWithData.insert(unit)
             obstacle = takeDown(unit) ?? obstacle

@@ -52,6 +52,13 @@ package struct DatagramRoutes: Equatable, Sendable {
         }
     }
 
+    /// The ingress forwards a port of this machine to these.
+    mutating func forward(_ port: UInt16, to endpoints: [NetworkPlan.Endpoint]) {
+        let ends = endpoints.compactMap { end in IPv4Address(end.address).map { End($0, end.port) }
+        }
+        published[port, default: []].formUnion(ends)
+    }
+
     /// A flow without a translation is delivered to its own destination.
     package func isStale(sentTo destination: End, deliveredTo target: End, isEstablished: Bool)
         -> Bool

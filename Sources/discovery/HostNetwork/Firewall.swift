@@ -31,12 +31,16 @@ package struct Firewall: Equatable, Sendable {
     /// An opening for exactly the ports of SSH, a member, the ingress or a unit limits their sources.
     init(
         _ settings: NetworkSettings, publicPorts: [(unit: String, ports: PortRange)],
-        isIngress: Bool, hasPeersBehindNAT: Bool = false, machines: [String], range: AddressRange?
+        isIngress: Bool, ingressPorts: [IngressPort] = [], hasPeersBehindNAT: Bool = false,
+        machines: [String], range: AddressRange?
     ) {
         let fixed: [(UInt16, String)] =
             [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
             + (isIngress ? IngressHost.ports.map { ($0, "the ingress") } : [])
-        let open = fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
+        let forwarded = (isIngress ? ingressPorts : []).compactMap(\.port)
+        let open =
+            fixed.map { Entry(ports: PortRange($0.0), reason: $0.1) }
+            + forwarded.map { Entry(ports: $0, reason: "the ingress") }
         let forNAT = (hasPeersBehindNAT ? Firewall.portsForNAT : []).filter { entry in
             !open.contains { $0.ports == entry.ports }
         }

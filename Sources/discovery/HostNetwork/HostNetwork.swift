@@ -126,6 +126,7 @@ package struct HostNetwork: Sendable {
         Firewall(
             settings, publicPorts: publicPorts,
             isIngress: plan.ingress?.machines.contains(machine) == true,
+            ingressPorts: plan.ingress?.ports ?? [],
             hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
             machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
             range: tunnel?.range)

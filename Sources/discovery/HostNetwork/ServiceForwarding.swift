@@ -13,6 +13,8 @@ package struct ServiceForwarding {
 
     package private(set) var datagrams: DatagramRoutes
     private var services: [(address: IPv4Address, rules: [String])] = []
+    /// The UDP ports of the ingress that have an instance. haproxy serves those of TCP.
+    private var ingressPorts: [(port: UInt16, targets: [Target])] = []
     private let records: NetworkRecords
     private let tunnel: WireGuardLink
     private let facts: HostFacts
@@ -29,15 +31,63 @@ package struct ServiceForwarding {
         var targets: [IPv4Address: [Target]] = [:]
         for id in records.plan.services.keys.sorted() {
             guard let address = records.plan.address(of: id) else { continue }
-            let service = records.catalog[id]
-            let candidates = records.routable(id) ?? lost[id] ?? []
-            let reachable = candidates.filter { !avoiding.contains($0.machine) }
-            let chosen = (reachable.isEmpty ? service.routable : reachable).compactMap(target)
+            let chosen = self.targets(of: id, lost, avoiding)
             let priority = chosen.map(\.instance.priority).min()
             targets[address, default: []] += chosen.filter { $0.instance.priority == priority }
             for target in chosen { datagrams.add(target.endpoint, to: address) }
         }
         services = targets.keys.sorted().map { ($0, ServiceForwarding.rules(targets[$0]!)) }
+        guard let head = records.plan.ingress, head.machines.contains(records.machine) else {
+            return
+        }
+        for entry in head.ports { forward(entry, lost, avoiding) }
+    }
+
+    private func targets(of id: ServiceID, _ lost: [ServiceID: [Instance]], _ avoiding: Set<String>)
+        -> [Target]
+    {
+        let candidates = records.routable(id) ?? lost[id] ?? []
+        let reachable = candidates.filter { !avoiding.contains($0.machine) }
+        return (reachable.isEmpty ? records.catalog[id].routable : reachable).compactMap(target)
+    }
+
+    private mutating func forward(
+        _ entry: IngressPort, _ lost: [ServiceID: [Instance]], _ avoiding: Set<String>
+    ) {
+        guard let port = entry.port, port.isUDP else { return }
+        let all = entry.targets.flatMap { wanted in
+            targets(of: ServiceID(namespace: entry.namespace, name: wanted.service), lost, avoiding)
+                .filter { target in
+                    let instance = target.instance
+                    return instance.transport == .udp
+                        && [0, instance.port, instance.containerPort].contains(wanted.port)
+                }
+        }
+        let priority = all.map(\.instance.priority).min()
+        datagrams.forward(port.numbers.lowerBound, to: all.map(\.endpoint))
+        guard !all.isEmpty else { return }
+        ingressPorts.append(
+            (port.numbers.lowerBound, all.filter { $0.instance.priority == priority }))
+    }
+
+    /// The loopback and the gateway stay the machine's own, because containers find their DNS there.
+    private var ingressRules: [String] {
+        ingressPorts.map { port, targets in
+            "udp dport \(port) ip daddr != { 127.0.0.0/8, \(tunnel.range) } fib daddr type local "
+                + "dnat ip addr . port to "
+                + ServiceForwarding.choice(targets) { "\($0.address) . \($0.port)" }
+        }
+    }
+
+    /// An instance on this machine's bridge sees a client from outside as it is. Otherwise the answer
+    /// would not pass this machine again.
+    private var ingressSources: [String] {
+        ingressPorts.flatMap { port, _ in
+            ["ip saddr \(tunnel.subnet)", "ip daddr != \(tunnel.range)"].map {
+                "meta l4proto udp ct status dnat ct original proto-dst \(port) \($0) "
+                    + "oifname != { \"\(ContainerNetwork.link)\", \"lo\" } masquerade"
+            }
+        }
     }
 
     /// A connection is translated once on each machine, so a local published port is skipped.
@@ -126,9 +176,13 @@ package struct ServiceForwarding {
         return [
             .init(
                 name: "arriving", type: "nat hook prerouting priority -95",
-                rules: [dispatch] + (own ?? [])),
-            .init(name: "local", type: "nat hook output priority -95", rules: [dispatch]),
-            .init(name: "leaving", type: "nat hook postrouting priority 99", rules: sources),
+                rules: [dispatch] + (own ?? []) + ingressRules),
+            .init(
+                name: "local", type: "nat hook output priority -95",
+                rules: [dispatch] + ingressRules),
+            .init(
+                name: "leaving", type: "nat hook postrouting priority 99",
+                rules: ingressSources + sources),
         ]
     }
 

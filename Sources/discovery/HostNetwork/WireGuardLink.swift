@@ -1,5 +1,6 @@
 internal import Base
 package import NetworkModel
+internal import UnitFiles
 internal import Wire
 
 /// A machine's WireGuard link, and the podman network behind it.

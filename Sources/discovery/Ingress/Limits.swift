@@ -9,6 +9,24 @@ enum Limits {
     static let challengeWait = Instant.Span.seconds(30)
     /// The characters of a CA's error that are kept.
     static let failureLength = 300
+    /// haproxy's buffer holds all headers of a request or a response, with some room for its own.
+    static let headers = (buffer: 72 << 10, count: 500)
+    /// A body of this size fits into any socket's window, so its acknowledgement waits for no reader.
+    static let smallBody = 32 << 10
+    static let handshakeSeconds = 10
+    /// A quarter of what haproxy can hold with its limit of open files.
+    static let connectionsOfClient = 8_000
+    /// So many addresses of `X-Forwarded-For` are read.
+    static let proxiesInFront = 4
+    /// The lines of a secret with passwords, and the bytes of one.
+    static let logins = 1_000
+    static let login = 512
+    /// Whoever has not asked the readiness check for so long is no load balancer.
+    static let checkIntervalSeconds = 40
+    /// A shutdown waits until each balancer has had so many failures, and a little longer.
+    static let failedChecks = 3
+    static let afterFailedChecks = Instant.Span.seconds(5)
+    static let withdrawal = Instant.Span.seconds(120)
     /// The floating address is announced so many times, a second apart.
     static let announcements = 3
 }

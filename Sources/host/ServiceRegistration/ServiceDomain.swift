@@ -1,4 +1,7 @@
-/// One item of `Domain=`: "shop.example.com", "example.com/api" or "*.example.com".
+package import UnitFiles
+
+/// One item of `Domain=`: "shop.example.com", "example.com/api" or "*.example.com". A port of
+/// `IngressPort=` is claimed and reported in the same way, as the host "2222/tcp".
 ///
 /// It holds only characters that mean nothing to haproxy, a shell or a file system, apart from the
 /// slashes of the path and the star of a wildcard.
@@ -36,6 +39,23 @@ package struct ServiceDomain: Hashable, Comparable, Sendable, CustomStringConver
     package init?(host text: String) {
         guard let domain = try? ServiceDomain(text), domain.host == text else { return nil }
         self = domain
+    }
+
+    package init(port: PortRange) { (host, path) = (port.description, "") }
+
+    /// Nil unless the host is that of a port.
+    package static func port(of host: String) -> PortRange? {
+        guard host.utf8.contains(UInt8(ascii: "/")), let port = try? PortRange(host) else {
+            return nil
+        }
+        return port.numbers.count == 1 && port.description == host ? port : nil
+    }
+
+    package var port: PortRange? { ServiceDomain.port(of: host) }
+
+    /// For messages: "the domain 'a.test'" or "the port 2222/tcp".
+    package static func title(of name: String) -> String {
+        port(of: name) == nil ? "the domain '\(name)'" : "the port \(name)"
     }
 
     package var description: String { host + path }

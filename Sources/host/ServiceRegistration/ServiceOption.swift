@@ -4,8 +4,9 @@ internal import Wire
 /// One option of an `[X-Service]` section. `all` is the only list of them: the parser, its error
 /// messages and the man page are derived from it.
 package struct ServiceOption: Sendable {
-    /// Stores the value of an assignment; returns false if it is invalid.
-    typealias Setter = @Sendable (inout ServiceRegistration, _ key: String, _ value: String) -> Bool
+    /// Stores the value of an assignment; returns false if it is invalid, or throws the reason.
+    typealias Setter =
+        @Sendable (inout ServiceRegistration, _ key: String, _ value: String) throws -> Bool
 
     /// A name that ends in `*` matches every key with that prefix.
     let name: String
@@ -63,11 +64,25 @@ package struct ServiceOption: Sendable {
         ) { $0.addTags($2) },
         ServiceOption(
             "Domain",
-            "Domains at which the ingress serves the service over HTTPS. The service itself speaks "
-                + "HTTP. Each assignment adds to the list, and an empty value resets it.",
-            values: "up to \(ServiceDomain.limit) of HOST or HOST/PATH, separated by spaces",
+            "Domains at which the ingress serves the service over HTTPS. Options, such as "
+                + "'redirect=example.com', apply to the domains of their line. Each assignment adds "
+                + "to the list, and an empty value resets it.",
+            values:
+                "up to \(ServiceDomain.limit) of HOST or HOST/PATH, and options, separated by spaces",
             default: "none"
-        ) { $0.addDomains($2) },
+        ) {
+            try $0.addDomains($2)
+            return true
+        },
+        ServiceOption(
+            "IngressPort",
+            "Ports of the ingress machines that lead to the service, wherever it runs. With the "
+                + "option 'proxy-protocol=yes', each connection begins with the client's address.",
+            values: "ports from 1 to 65535, and options, separated by spaces", default: "none"
+        ) {
+            try $0.addIngressPorts($2)
+            return true
+        },
         ServiceOption(
             "Weight",
             "The instance's share of new connections, relative to the other instances. SRV records "
@@ -171,15 +186,10 @@ extension ServiceRegistration {
             let names = ServiceOption.all.map(\.name).joined(separator: ", ")
             return "unknown option '\(key)'; use one of \(names)"
         }
-        guard !option.set(&self, key, value) else { return nil }
-        for word in value.split(whereSeparator: \.isWhitespace) where key == "Domain" {
-            do { _ = try ServiceDomain(String(word)) } catch {
-                return "invalid domain '\(word)': \(error)"
-            }
-        }
-        if key == "Domain" {
-            return
-                "a service can have at most \(ServiceDomain.limit) domains; divide them among services"
+        do {
+            if try option.set(&self, key, value) { return nil }
+        } catch {
+            return "\(error)"
         }
         return "invalid value '\(value)' for \(key)=; expected \(option.values)"
     }
@@ -196,17 +206,6 @@ extension ServiceRegistration {
         labels.removeAll { $0.name == name }
         guard !name.isEmpty, labels.count < Limits.labels else { return false }
         labels.append(ServiceLabel(name: name, value: value))
-        return true
-    }
-
-    fileprivate mutating func addDomains(_ value: String) -> Bool {
-        guard !value.isEmpty else { return assign([], to: \.domains) }
-        for word in value.split(whereSeparator: \.isWhitespace) {
-            guard let domain = try? ServiceDomain(String(word)) else { return false }
-            if domains.contains(domain) { continue }
-            guard domains.count < ServiceDomain.limit else { return false }
-            domains.append(domain)
-        }
         return true
     }
 

@@ -34,6 +34,8 @@ package struct ServiceRegistration: Equatable, Sendable {
     package var zone = ""
     package var labels: [ServiceLabel] = []
     package var domains: [ServiceDomain] = []
+    var domainOptions: [ServiceDomain: DomainOptions] = [:]
+    var ingressPorts: [UInt16: DomainOptions] = [:]
     package var check = Check.tcp
     package var probeSettings = ProbeSettings()
     package var drain = Limits.drain
@@ -43,6 +45,7 @@ package struct ServiceRegistration: Equatable, Sendable {
     var optionThatNeedsPort: String? {
         if check.needsPort { return "a Check= that connects" }
         if !domains.isEmpty { return "Domain=" }
+        if !ingressPorts.isEmpty { return "IngressPort=" }
         return labels.contains { $0.name == "Route" } ? "Meta.Route=" : nil
     }
 

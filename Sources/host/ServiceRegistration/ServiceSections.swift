@@ -75,16 +75,15 @@ package struct ServiceSections {
         guard name.isTemplate else { return read(name) }
         let (first, second) = (read(name.instance(1)), read(name.instance(2)))
         guard
-            first.map(\.name) != second.map(\.name) || first.map(\.domains) != second.map(\.domains)
+            first.map(\.name) != second.map(\.name)
+                || first.map(\.ingressEntries) != second.map(\.ingressEntries)
         else { return first }
         return (0..<min(count(), 4_096)).flatMap { read(name.instance($0 + 1)) }
     }
 
     private mutating func finish(_ section: Section) {
         var registration = section.service
-        guard registration.domains.isEmpty || registration.transport == .tcp else {
-            return report("Domain= needs a TCP port", at: section.place)
-        }
+        if let fault = registration.ingressFault { return report(fault, at: section.place) }
         if section.hasAutomaticPort, registration.port == 0 {
             if ServiceRegistration.isName(registration.name) { declared.append(registration) }
             return

@@ -102,7 +102,9 @@ package struct Quadlet {
                 else { return nil }
                 let publication = publications.first { $0.container == port }
                 // The ingress finds any port, and needs 80 and 443 itself.
-                let hasDomain = file.value(setting.section, "Domain")?.isEmpty == false
+                let hasDomain = ["Domain", "IngressPort"].contains {
+                    file.value(setting.section, $0)?.isEmpty == false
+                }
                 return ServicePort(
                     section: setting.section, container: port,
                     host: publication == nil && !hasDomain ? port : publication?.host,
@@ -125,10 +127,10 @@ package struct Quadlet {
         return ports
     }
 
-    /// The container's ports to which the ingress connects.
+    /// The container's TCP ports to which the ingress connects.
     private var domainPorts: [UInt16] {
         let sections = file.settings.filter {
-            $0.isServiceOption && $0.key == "Domain" && !$0.value.isEmpty
+            $0.isIngressOption && file.value($0.section, "Protocol")?.lowercased() != "udp"
         }.map(\.section)
         let ports = containerPorts
         return sections.withoutRepeats.prefix(Limits.list).compactMap { section in

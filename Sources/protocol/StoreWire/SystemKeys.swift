@@ -61,6 +61,7 @@ package enum SystemKeys {
     package static let ingressHead = key("network/plan/ingress")
     package static let ingress = key("network/ingress/")
     package static let domains = key("network/ingress/domains/")
+    package static let ingressPorts = key("network/ingress/ports/")
     package static let ingressSettings = key("network/ingress/settings")
     package static let acmeAccount = key("network/ingress/account")
     package static let certificateOrders = key("network/ingress/orders/")

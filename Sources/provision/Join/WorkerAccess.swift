@@ -42,15 +42,18 @@ package struct WorkerAccess: Equatable, Sendable {
         SystemKeys.assignments + Array("\(machine)/".utf8)
     }
 
-    /// `held` is what the worker's own role permits now.
+    /// `held` is what the worker's own role permits now. `passwords` are the secrets of the domains.
     package init(
         of machine: String, work: [KeyValue], requests: [KeyValue], held: [Permission],
-        isIngress: Bool = false
+        isIngress: Bool = false, passwords: [String] = []
     ) {
         self.machine = machine
         let heldByKey = Dictionary(held.map { ($0.key, $0) }) { first, _ in first }
         addOwnKeys()
         if isIngress { for permission in WorkerAccess.ingressPermissions { add(permission) } }
+        for name in passwords where isIngress {
+            add(WorkerAccess.single(SystemKeys.secrets + name.utf8, .read))
+        }
         for pair in work { add(assignment: pair, heldByKey) }
         for pair in requests { add(request: pair) }
         let wantedByKey = Dictionary(uniqueKeysWithValues: wanted.map { ($0.key, $0) })

@@ -25,7 +25,7 @@ final class AccessController {
     private var queued: [String: [Completion]] = [:]
     private var failed: Set<String> = []
     private var needsSweep = false
-    private var ingressMachines: Set<String> = []
+    private var ingress = IngressHead()
     private var retry: Timer?
 
     init(_ client: Client, token: JoinToken, trust: TrustFollower, _ log: Log) {
@@ -93,11 +93,14 @@ final class AccessController {
     }
 
     private func receive(head notice: Replica.Notice) {
-        let before = ingressMachines
+        let before = ingress
         notice.replay(
-            reset: { ingressMachines = [] },
-            apply: { ingressMachines = Set(IngressHead(stored: $1)?.machines ?? []) })
-        for worker in workers where before.contains(worker) != ingressMachines.contains(worker) {
+            reset: { ingress = IngressHead() },
+            apply: { ingress = IngressHead(stored: $1) ?? IngressHead() })
+        let needs = { (head: IngressHead, worker: String) in
+            head.machines.contains(worker) ? head.secrets : nil
+        }
+        for worker in workers where needs(before, worker) != needs(ingress, worker) {
             reconcile(worker)
         }
     }
@@ -188,7 +191,7 @@ final class AccessController {
         let correct: Action = { [self] done in
             let access = WorkerAccess(
                 of: machine, work: work, requests: requests, held: held,
-                isIngress: head?.machines.contains(machine) == true)
+                isIngress: head?.machines.contains(machine) == true, passwords: head?.secrets ?? [])
             if access.isOverLimit {
                 log.warning("'\(machine)' needs more permissions than a role can have")
             }

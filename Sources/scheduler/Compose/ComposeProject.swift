@@ -80,7 +80,8 @@ package struct ComposeProject {
     private func usedSecrets() throws -> [ComposeSecret] {
         var found: [String: ComposeSecret] = [:]
         for service in active {
-            for reference in try service.node.items("secrets") + service.node.items("configs") {
+            let mounted = try service.node.items("secrets") + service.node.items("configs")
+            for reference in mounted + service.options.domains.compactMap(\.password) {
                 let source = try FileSource(reference, in: self)
                 guard reference.key == "secrets" || source.isExternal else { continue }
                 let secret = try ComposeSecret(source)

@@ -1,15 +1,8 @@
 internal import Base
 internal import UnitFiles
 
-/// A service's `x-martlet`: its domains, its schedule, and options for its unit.
+/// A service's `x-martlet`: its domains and ports, its schedule, and options for its unit.
 struct MartletOptions {
-    struct Domain {
-        /// `HOST[/PATH]`
-        var rule: String
-        var port: UInt16?
-        var place: Place
-    }
-
     /// A line of the unit, in the syntax of unit files.
     struct Option {
         var section: String
@@ -19,6 +12,8 @@ struct MartletOptions {
     }
 
     private(set) var domains: [Domain] = []
+    /// The ports of the ingress machines that lead to it.
+    private(set) var ingressPorts: [IngressPort] = []
     /// The container's port, for the service's check and for domains that name none.
     private(set) var port: UInt16?
     private(set) var options: [Option] = []
@@ -46,8 +41,10 @@ struct MartletOptions {
                 known.first { $0.lowercased() == key.lowercased().filter { $0 != "_" } }
             }
             if key == "domains" {
-                domains = try (value.scalar == nil ? value.items() : [value]).map(
-                    MartletOptions.domain)
+                domains = try (value.scalar == nil ? value.items() : [value]).map(Domain.init)
+            } else if key == "ports" {
+                ingressPorts = try (value.scalar == nil ? value.items() : [value]).map(
+                    IngressPort.init)
             } else if key == "port" {
                 port = UInt16(try value.integer(1...65_535))
             } else if matching(["AutoUpdate"]) != nil {
@@ -59,12 +56,13 @@ struct MartletOptions {
                 try add(option.section, option.name, value)
             } else {
                 let known =
-                    ["domains", "port", "schedule", "auto_update"] + MartletOptions.sections + names
+                    ["domains", "port", "ports", "schedule", "auto_update"]
+                    + MartletOptions.sections + names
                 let advice = Suggestion.question(key, among: known)
                 throw value.error(
                     "unknown key '\(key)' in 'x-martlet'"
                         + (advice.isEmpty
-                            ? "; expected domains, port, schedule, a unit option or a section"
+                            ? "; expected domains, port, ports, schedule, a unit option or a section"
                             : advice))
             }
         }
@@ -78,20 +76,6 @@ struct MartletOptions {
                 "unknown key '\(key)' in a volume's 'x-martlet'; expected standby or backup")
         }
         try self.init(node)
-    }
-
-    private static func domain(_ node: Node) throws -> Domain {
-        if node.scalar == nil { try node.allow(["domain", "port"]) }
-        let rule = try node.scalar ?? node.text("domain")
-        let isOneWord = rule.unicodeScalars.allSatisfy { $0 > " " && !$0.isOne(of: "\\\"") }
-        guard isOneWord, !rule.isEmpty, !rule.fields("/")[0].contains(":") else {
-            throw node.error(
-                "invalid domain '\(rule)': expected HOST or HOST/PATH; for a port, write {domain: "
-                    + "HOST, port: PORT}"
-            )
-        }
-        let port = try node["port"].map { UInt16(try $0.integer(1...65_535)) }
-        return Domain(rule: rule, port: port, place: node.place)
     }
 
     private mutating func add(_ section: String, _ key: String, _ node: Node) throws {
@@ -136,6 +120,7 @@ struct MartletOptions {
     func forOneOff(isGlobal: Bool, at place: Place) -> MartletOptions {
         var kept = self
         (kept.domains, kept.options) = ([], options.filter(\.appliesToOneOff))
+        kept.ingressPorts = []
         if isGlobal {
             kept.options.append(
                 Option(section: "X-Martlet", key: "Ephemeral", value: "yes", place: place))
@@ -147,6 +132,9 @@ struct MartletOptions {
     func value(_ key: String) -> String? {
         options.last { $0.section == "X-Martlet" && $0.key == key }?.value
     }
+
+    /// Whether the ingress sends clients to it.
+    var usesIngress: Bool { !domains.isEmpty || !ingressPorts.isEmpty }
 
     func isOn(_ key: String) -> Bool { value(key)?.lowercased() == "yes" }
     var isScheduled: Bool { value("Schedule")?.isEmpty == false }

@@ -89,7 +89,8 @@ extension DashboardView {
             "since": .time(Instant(nanoseconds: record.since)), "healthy": .count(healthy),
             "desired": .count(desired), "service_count": .count(record.services.count),
             "problem_count": .count(problems.count),
-            "urls": .strings(cluster.domainStatuses(in: name, at: now).map(\.url)),
+            "urls": .strings(
+                cluster.domainStatuses(in: name, at: now).filter { !$0.isPort }.map(\.url)),
         ])
     }
 
@@ -122,6 +123,8 @@ extension DashboardView {
             switch domain.certificate {
             case .valid(let certificate, let failure): ("valid", failure, certificate)
             case .selfSigned(let reason): ("self-signed", reason, nil)
+            case .external: ("external", nil, nil)
+            case .unneeded: ("none", nil, nil)
             case .pending(let reason): ("pending", reason, nil)
             case .failed(let reason): ("failed", reason, nil)
             }

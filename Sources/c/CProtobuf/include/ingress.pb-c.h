@@ -16,6 +16,7 @@ PROTOBUF_C__BEGIN_DECLS
 
 
 typedef struct Martlet__Ingress__IngressHead Martlet__Ingress__IngressHead;
+typedef struct Martlet__Ingress__IngressPort Martlet__Ingress__IngressPort;
 typedef struct Martlet__Ingress__IngressTarget Martlet__Ingress__IngressTarget;
 typedef struct Martlet__Ingress__IngressRule Martlet__Ingress__IngressRule;
 typedef struct Martlet__Ingress__RefusedClaim Martlet__Ingress__RefusedClaim;
@@ -26,6 +27,7 @@ typedef struct Martlet__Ingress__DomainCertificate Martlet__Ingress__DomainCerti
 typedef struct Martlet__Ingress__OrderAttempt Martlet__Ingress__OrderAttempt;
 typedef struct Martlet__Ingress__OrderRecord Martlet__Ingress__OrderRecord;
 typedef struct Martlet__Ingress__IngressStatus Martlet__Ingress__IngressStatus;
+typedef struct Martlet__Ingress__DomainFailure Martlet__Ingress__DomainFailure;
 
 
 /* --- enums --- */
@@ -46,10 +48,36 @@ struct  Martlet__Ingress__IngressHead
    * The machine that orders certificates. Empty while there is no domain.
    */
   char *orderer;
+  /*
+   * The ports besides 80 and 443, sorted by name. The firewall opens them, and the kernel forwards UDP.
+   */
+  size_t n_ports;
+  Martlet__Ingress__IngressPort **ports;
+  /*
+   * The secrets that hold the domains' passwords, as "NAMESPACE:NAME" or "NAME"; sorted.
+   */
+  size_t n_secrets;
+  char **secrets;
 };
 #define MARTLET__INGRESS__INGRESS_HEAD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_head__descriptor) \
-    , 0, 0,NULL, (char *)protobuf_c_empty_string }
+    , 0, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL }
+
+
+struct  Martlet__Ingress__IngressPort
+{
+  ProtobufCMessage base;
+  /*
+   * Such as "2222/tcp" or "53/udp".
+   */
+  char *name;
+  char *namespace_;
+  size_t n_targets;
+  Martlet__Ingress__IngressTarget **targets;
+};
+#define MARTLET__INGRESS__INGRESS_PORT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_port__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 struct  Martlet__Ingress__IngressTarget
@@ -81,10 +109,21 @@ struct  Martlet__Ingress__IngressRule
    */
   size_t n_targets;
   Martlet__Ingress__IngressTarget **targets;
+  /*
+   * Each "NAME=VALUE", as in Domain=; sorted.
+   */
+  size_t n_options;
+  char **options;
+  /*
+   * A rule with a password or allowed addresses has its targets here, and one that cannot exist in
+   * `targets`. So a release that knows no options answers 503, and does not serve everybody.
+   */
+  size_t n_restricted_targets;
+  Martlet__Ingress__IngressTarget **restricted_targets;
 };
 #define MARTLET__INGRESS__INGRESS_RULE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_rule__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL }
+    , (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0,NULL }
 
 
 /*
@@ -152,10 +191,15 @@ struct  Martlet__Ingress__IngressSettings
    * An IPv4 address, or empty.
    */
   char *floating_address;
+  /*
+   * Addresses and ranges such as "10.0.0.0/8", whose forwarding headers and PROXY protocol count.
+   */
+  size_t n_trusted_proxies;
+  char **trusted_proxies;
 };
 #define MARTLET__INGRESS__INGRESS_SETTINGS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_settings__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL }
 
 
 struct  Martlet__Ingress__AcmeAccount
@@ -290,10 +334,32 @@ struct  Martlet__Ingress__IngressStatus
    * Why it cannot take the floating address; human-readable.
    */
   char *floating_failure;
+  /*
+   * What it does not serve although the rest works, and why.
+   */
+  size_t n_domain_failures;
+  Martlet__Ingress__DomainFailure **domain_failures;
 };
 #define MARTLET__INGRESS__INGRESS_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_status__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
+
+
+struct  Martlet__Ingress__DomainFailure
+{
+  ProtobufCMessage base;
+  /*
+   * "HOST/PATH", or a port such as "2222/tcp".
+   */
+  char *domain;
+  /*
+   * Human-readable.
+   */
+  char *reason;
+};
+#define MARTLET__INGRESS__DOMAIN_FAILURE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__domain_failure__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /* Martlet__Ingress__IngressHead methods */
@@ -314,6 +380,25 @@ Martlet__Ingress__IngressHead *
                       const uint8_t       *data);
 void   martlet__ingress__ingress_head__free_unpacked
                      (Martlet__Ingress__IngressHead *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Ingress__IngressPort methods */
+void   martlet__ingress__ingress_port__init
+                     (Martlet__Ingress__IngressPort         *message);
+size_t martlet__ingress__ingress_port__get_packed_size
+                     (const Martlet__Ingress__IngressPort   *message);
+size_t martlet__ingress__ingress_port__pack
+                     (const Martlet__Ingress__IngressPort   *message,
+                      uint8_t             *out);
+size_t martlet__ingress__ingress_port__pack_to_buffer
+                     (const Martlet__Ingress__IngressPort   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Ingress__IngressPort *
+       martlet__ingress__ingress_port__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__ingress__ingress_port__free_unpacked
+                     (Martlet__Ingress__IngressPort *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Ingress__IngressTarget methods */
 void   martlet__ingress__ingress_target__init
@@ -505,10 +590,32 @@ Martlet__Ingress__IngressStatus *
 void   martlet__ingress__ingress_status__free_unpacked
                      (Martlet__Ingress__IngressStatus *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Ingress__DomainFailure methods */
+void   martlet__ingress__domain_failure__init
+                     (Martlet__Ingress__DomainFailure         *message);
+size_t martlet__ingress__domain_failure__get_packed_size
+                     (const Martlet__Ingress__DomainFailure   *message);
+size_t martlet__ingress__domain_failure__pack
+                     (const Martlet__Ingress__DomainFailure   *message,
+                      uint8_t             *out);
+size_t martlet__ingress__domain_failure__pack_to_buffer
+                     (const Martlet__Ingress__DomainFailure   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Ingress__DomainFailure *
+       martlet__ingress__domain_failure__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__ingress__domain_failure__free_unpacked
+                     (Martlet__Ingress__DomainFailure *message,
+                      ProtobufCAllocator *allocator);
 /* --- per-message closures --- */
 
 typedef void (*Martlet__Ingress__IngressHead_Closure)
                  (const Martlet__Ingress__IngressHead *message,
+                  void *closure_data);
+typedef void (*Martlet__Ingress__IngressPort_Closure)
+                 (const Martlet__Ingress__IngressPort *message,
                   void *closure_data);
 typedef void (*Martlet__Ingress__IngressTarget_Closure)
                  (const Martlet__Ingress__IngressTarget *message,
@@ -540,6 +647,9 @@ typedef void (*Martlet__Ingress__OrderRecord_Closure)
 typedef void (*Martlet__Ingress__IngressStatus_Closure)
                  (const Martlet__Ingress__IngressStatus *message,
                   void *closure_data);
+typedef void (*Martlet__Ingress__DomainFailure_Closure)
+                 (const Martlet__Ingress__DomainFailure *message,
+                  void *closure_data);
 
 /* --- services --- */
 
@@ -547,6 +657,7 @@ typedef void (*Martlet__Ingress__IngressStatus_Closure)
 /* --- descriptors --- */
 
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_head__descriptor;
+extern const ProtobufCMessageDescriptor martlet__ingress__ingress_port__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_target__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_rule__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__refused_claim__descriptor;
@@ -557,6 +668,7 @@ extern const ProtobufCMessageDescriptor martlet__ingress__domain_certificate__de
 extern const ProtobufCMessageDescriptor martlet__ingress__order_attempt__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__order_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__ingress__domain_failure__descriptor;
 
 PROTOBUF_C__END_DECLS
 

@@ -156,7 +156,9 @@ struct RetirementRun {
         }
         let own =
             (known?[name: machine]?.publicAddresses ?? []) + [view.machines[machine]?.address ?? ""]
-        let hosts = view.domainStatuses(in: nil, at: Loop.wallClock).map(\.host).withoutRepeats
+        let hosts = view.domainStatuses(in: nil, at: Loop.wallClock).filter { !$0.isPort }.map(
+            \.host
+        ).withoutRepeats
         let found = session.loop.gather(hosts) { session.loop.resolve($0, then: $1) }
         return zip(hosts, found).filter { !$1.isEmpty && $1.allSatisfy(own.contains) }.map(\.0)
     }

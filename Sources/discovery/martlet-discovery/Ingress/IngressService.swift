@@ -21,6 +21,9 @@ final class IngressService: Service {
     private let proxy: ProxyRunner
     private let orderer: CertificateOrderer
     private let floating: FloatingAddressHolder
+    private let passwords: PasswordSecrets
+    private let withdrawal: Withdrawal
+    private var takenPorts = TakenPorts()
     private let publisher: StatusPublisher
     private let client: Client
     private var state: IngressState
@@ -50,12 +53,15 @@ final class IngressService: Service {
         proxy = ProxyRunner(on: context.loop, files, context.log)
         orderer = CertificateOrderer(client, context.log)
         floating = FloatingAddressHolder(client, machine: machine, context.log)
+        passwords = PasswordSecrets(client)
+        withdrawal = Withdrawal(on: context.loop, proxy, context.log)
         publisher = StatusPublisher(
             client, key: SystemKeys.ingressStatuses + machine.utf8, of: "ingress", context.log)
         pending = Timer(on: context.loop) { [weak self] _ in self?.reconcile() }
         timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }
         timer?.start(every: IngressService.interval)
         proxy.onChange = { [weak self] in self?.publish() }
+        passwords.onChange = { [weak self] in self?.reconcileSoon() }
         for prefix in NetworkRecords.prefixes + [SystemKeys.ingress, SystemKeys.ingressKeys] {
             follow(prefix)
         }
@@ -82,19 +88,26 @@ final class IngressService: Service {
             }
             notice.replay(reset: {}, apply: { state.apply($0.key, $1) })
         }
-        if prefix != SystemKeys.ingressStatuses, pending?.isActive == false {
-            pending?.start(after: .milliseconds(0))
-        }
+        if prefix != SystemKeys.ingressStatuses { reconcileSoon() }
+    }
+
+    private func reconcileSoon() {
+        if pending?.isActive == false { pending?.start(after: .milliseconds(0)) }
     }
 
     private func tick() {
         ticks += 1
         let isDue = ticks % IngressService.review == 0 || ticks == IngressService.startupWait
         if isDue { _ = state.network.review() }
-        if isDue || isLeaving || files.hasNewLocalInstances { reconcile() }
+        withdrawal.tick(hasOthers: state.hasOtherIngressMachines)
+        if isDue || isLeaving || files.hasNewLocalInstances || state.isReady != withdrawal.isPassing
+        {
+            reconcile()
+        }
         guard !isLeaving else { return }
         proxy.check()
         if hasSavedState || unread.isEmpty { files.save(state) }
+        passwords.save()
         floating.tick(
             address: proxy.served == nil ? "" : state.records.settings.floatingAddress,
             holder: state.records.floatingHolder)
@@ -111,7 +124,10 @@ final class IngressService: Service {
             hasRecords || hasSavedState && ticks >= IngressService.startupWait
         else { return }
         files.refresh(&state)
-        proxy.serve(state.sites(at: Loop.wallClock))
+        passwords.follow(state.head.secrets)
+        (state.passwords, state.isReady) = (passwords.all, withdrawal.isPassing)
+        state.takenPorts = takenPorts.among(state.tcpPorts)
+        proxy.serve(state.sites(at: Loop.wallClock, after: proxy.served))
     }
 
     /// The end of this process is what stops haproxy. It is started again if it still has to order.
@@ -123,6 +139,8 @@ final class IngressService: Service {
         proxy.close()
         floating.tick(address: "", holder: nil)
         files.removeAll()
+        passwords.follow([])
+        passwords.save()
         publisher.set(nil)
         let isStillMarked = FileStamp(of: IngressHost.wantedFile) != nil
         // Discovery removes its file within moments. Until then, systemd would start this again.
@@ -155,7 +173,7 @@ final class IngressService: Service {
                 failure: proxy.failure ?? "", thumbprint: sites?.thumbprint ?? "",
                 certificates: sites?.certificates ?? [], unavailable: sites?.unavailable ?? [],
                 orderFailure: state.head.orderer == state.machine ? orderer.failure ?? "" : "",
-                floatingFailure: floating.failure ?? ""
+                floatingFailure: floating.failure ?? "", domainFailures: sites?.failures ?? []
             ).encoded)
         let hosts = counted(state.records.domains.count, "host")
         context.report(proxy.failure ?? (sites == nil ? "ordering for " : "serving ") + hosts)
@@ -164,6 +182,8 @@ final class IngressService: Service {
     func stop(then done: @escaping () -> Void) {
         if !isLeaving, hasSavedState || unread.isEmpty { files.save(state) }
         for replica in replicas.values { replica.cancel() }
+        passwords.save()
+        passwords.close()
         timer.take()?.close()
         pending.take()?.close()
         publisher.close()

@@ -42,6 +42,11 @@ final class ProxyRunner {
         if let step = controller.begin(at: loop.now) { perform(step) }
     }
 
+    /// Runs a command in the current worker process. Nil if there is no answer.
+    func ask(_ command: String, then: @escaping (String?) -> Void) {
+        send("@1 " + command, then: then)
+    }
+
     func close() { isClosed = true }
 
     // MARK: Steps
@@ -96,7 +101,7 @@ final class ProxyRunner {
     }
 
     private func inspect() {
-        send("@1 show info") { [self] answer in
+        ask("show info") { [self] answer in
             if let worker = ProxyController.Worker(info: answer ?? "") {
                 return proceed(controller.found(worker, at: loop.now))
             }

@@ -41,6 +41,8 @@ package struct AllowedKeys: Equatable, Sendable {
         domains.contains { $0 == host || $0.hasPrefix("*.") && host.hasSuffix($0.dropFirst()) }
     }
 
+    package func permits(port: PortRange) -> Bool { isMet(.grant(.port(port))) }
+
     /// In the order of their lines. A template is judged as its first instance.
     package func refusals(in file: UnitFile, of unit: UnitName) -> [Refusal] {
         let name = unit.isTemplate ? unit.instance(1) : unit

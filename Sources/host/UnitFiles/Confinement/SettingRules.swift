@@ -57,6 +57,7 @@ struct SettingRules {
         case "Container": return needs(ofContainer: setting.key, setting.value)
         case "Service": return needs(ofService: setting)
         case "Unit": return needs(ofDependency: setting.key, setting.value)
+        case "X-Service" where setting.key == "IngressPort": return needs(ofIngressPorts: setting)
         case "X-Service": return needs(ofDiscovery: setting.key, unit.expand(setting.value))
         case "X-Martlet": return needs(ofScheduling: setting.key, unit.expand(setting.value))
         case "X-Network": return needs(ofNetwork: setting.key, unit.expand(setting.value))
@@ -179,12 +180,19 @@ struct SettingRules {
             let kind = value.fields(separatedBy: ":")[0]
             return allow(["none", "tcp", "http", "https", "dns", "container"].contains(kind))
         case "Domain":
-            return value.split(whereSeparator: \.isWhitespace).map { domain in
+            return IngressWords(value).names.map { domain in
                 let host = domain.prefix { $0 != "/" }.lowercased()
                 return .domain(String(host.dropLast(host.hasSuffix(".") ? 1 : 0)))
             }
         // A route takes an address on the loopback of every machine.
         default: return allow(key.hasPrefix("Meta.") && !key.lowercased().hasPrefix("meta.route"))
+        }
+    }
+
+    private func needs(ofIngressPorts setting: UnitFile.Setting) -> Needs? {
+        let transport = unit.expand(file.value(setting.section, "Protocol") ?? "tcp")
+        return needs(ofEach: IngressWords(unit.expand(setting.value)).names) {
+            (try? PortRange("\($0)/\(transport)")).map { [.grant(.port($0))] }
         }
     }
 

@@ -10,13 +10,26 @@ package struct IngressHead: WireMessage {
     package var machines: [String]
     /// The machine that orders certificates. Empty while there is no domain.
     package var orderer: String
+    /// The ports besides 80 and 443, sorted by name. The firewall opens them, and the kernel
+    /// forwards UDP.
+    package var ports: [IngressPort]
+    /// The secrets that hold the domains' passwords, as "NAMESPACE:NAME" or "NAME"; sorted.
+    package var secrets: [String]
 
     package init() { self.init(generation: 0) }
 
-    package init(generation: UInt64 = 0, machines: [String] = [], orderer: String = "") {
+    package init(
+        generation: UInt64 = 0,
+        machines: [String] = [],
+        orderer: String = "",
+        ports: [IngressPort] = [],
+        secrets: [String] = []
+    ) {
         self.generation = generation
         self.machines = machines
         self.orderer = orderer
+        self.ports = ports
+        self.secrets = secrets
     }
 }
 
@@ -41,6 +54,8 @@ extension IngressHead: @unsafe Packed {
         generation = unsafe raw.generation
         machines = unsafe Array(unpacking: raw.machines, raw.n_machines)
         orderer = unsafe String(unpacking: raw.orderer)
+        ports = unsafe Array(unpacking: raw.ports, raw.n_ports)
+        secrets = unsafe Array(unpacking: raw.secrets, raw.n_secrets)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressHead, _ arena: MessageArena) {
@@ -48,6 +63,56 @@ extension IngressHead: @unsafe Packed {
         unsafe raw.n_machines = machines.count
         unsafe raw.machines = arena.copy(machines)
         unsafe raw.orderer = arena.copy(orderer)
+        unsafe raw.n_ports = ports.count
+        unsafe raw.ports = arena.copy(ports)
+        unsafe raw.n_secrets = secrets.count
+        unsafe raw.secrets = arena.copy(secrets)
+    }
+}
+
+package struct IngressPort: WireMessage {
+    /// Such as "2222/tcp" or "53/udp".
+    package var name: String
+    package var namespace: String
+    package var targets: [IngressTarget]
+
+    package init() { self.init(name: "") }
+
+    package init(name: String = "", namespace: String = "", targets: [IngressTarget] = []) {
+        self.name = name
+        self.namespace = namespace
+        self.targets = targets
+    }
+}
+
+extension IngressPort {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension IngressPort: @unsafe Packed {
+    package static var name: StaticString { "IngressPort" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__IngressPort>) {
+        unsafe martlet__ingress__ingress_port__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Ingress__IngressPort) {
+        self.init()
+        name = unsafe String(unpacking: raw.name)
+        namespace = unsafe String(unpacking: raw.namespace_)
+        targets = unsafe Array(unpacking: raw.targets, raw.n_targets)
+    }
+
+    package func pack(into raw: inout Martlet__Ingress__IngressPort, _ arena: MessageArena) {
+        unsafe raw.name = arena.copy(name)
+        unsafe raw.namespace_ = arena.copy(namespace)
+        unsafe raw.n_targets = targets.count
+        unsafe raw.targets = arena.copy(targets)
     }
 }
 
@@ -99,12 +164,25 @@ package struct IngressRule: WireMessage {
     package var path: String
     /// The instances of all these share the requests.
     package var targets: [IngressTarget]
+    /// Each "NAME=VALUE", as in Domain=; sorted.
+    package var options: [String]
+    /// A rule with a password or allowed addresses has its targets here, and one that cannot exist
+    /// in
+    /// `targets`. So a release that knows no options answers 503, and does not serve everybody.
+    package var restrictedTargets: [IngressTarget]
 
     package init() { self.init(path: "") }
 
-    package init(path: String = "", targets: [IngressTarget] = []) {
+    package init(
+        path: String = "",
+        targets: [IngressTarget] = [],
+        options: [String] = [],
+        restrictedTargets: [IngressTarget] = []
+    ) {
         self.path = path
         self.targets = targets
+        self.options = options
+        self.restrictedTargets = restrictedTargets
     }
 }
 
@@ -128,12 +206,19 @@ extension IngressRule: @unsafe Packed {
         self.init()
         path = unsafe String(unpacking: raw.path)
         targets = unsafe Array(unpacking: raw.targets, raw.n_targets)
+        options = unsafe Array(unpacking: raw.options, raw.n_options)
+        restrictedTargets = unsafe Array(
+            unpacking: raw.restricted_targets, raw.n_restricted_targets)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressRule, _ arena: MessageArena) {
         unsafe raw.path = arena.copy(path)
         unsafe raw.n_targets = targets.count
         unsafe raw.targets = arena.copy(targets)
+        unsafe raw.n_options = options.count
+        unsafe raw.options = arena.copy(options)
+        unsafe raw.n_restricted_targets = restrictedTargets.count
+        unsafe raw.restricted_targets = arena.copy(restrictedTargets)
     }
 }
 
@@ -249,6 +334,9 @@ package struct IngressSettings: WireMessage {
     package var selector: [String]
     /// An IPv4 address, or empty.
     package var floatingAddress: String
+    /// Addresses and ranges such as "10.0.0.0/8", whose forwarding headers and PROXY protocol
+    /// count.
+    package var trustedProxies: [String]
 
     package init() { self.init(directory: "") }
 
@@ -257,13 +345,15 @@ package struct IngressSettings: WireMessage {
         contact: String = "",
         directoryCa: String = "",
         selector: [String] = [],
-        floatingAddress: String = ""
+        floatingAddress: String = "",
+        trustedProxies: [String] = []
     ) {
         self.directory = directory
         self.contact = contact
         self.directoryCa = directoryCa
         self.selector = selector
         self.floatingAddress = floatingAddress
+        self.trustedProxies = trustedProxies
     }
 }
 
@@ -290,6 +380,7 @@ extension IngressSettings: @unsafe Packed {
         directoryCa = unsafe String(unpacking: raw.directory_ca)
         selector = unsafe Array(unpacking: raw.selector, raw.n_selector)
         floatingAddress = unsafe String(unpacking: raw.floating_address)
+        trustedProxies = unsafe Array(unpacking: raw.trusted_proxies, raw.n_trusted_proxies)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressSettings, _ arena: MessageArena) {
@@ -299,6 +390,8 @@ extension IngressSettings: @unsafe Packed {
         unsafe raw.n_selector = selector.count
         unsafe raw.selector = arena.copy(selector)
         unsafe raw.floating_address = arena.copy(floatingAddress)
+        unsafe raw.n_trusted_proxies = trustedProxies.count
+        unsafe raw.trusted_proxies = arena.copy(trustedProxies)
     }
 }
 
@@ -549,6 +642,8 @@ package struct IngressStatus: WireMessage {
     package var orderFailure: String
     /// Why it cannot take the floating address; human-readable.
     package var floatingFailure: String
+    /// What it does not serve although the rest works, and why.
+    package var domainFailures: [DomainFailure]
 
     package init() { self.init(isServing: false) }
 
@@ -560,7 +655,8 @@ package struct IngressStatus: WireMessage {
         certificates: [String] = [],
         unavailable: [String] = [],
         orderFailure: String = "",
-        floatingFailure: String = ""
+        floatingFailure: String = "",
+        domainFailures: [DomainFailure] = []
     ) {
         self.isServing = isServing
         self.generation = generation
@@ -570,6 +666,7 @@ package struct IngressStatus: WireMessage {
         self.unavailable = unavailable
         self.orderFailure = orderFailure
         self.floatingFailure = floatingFailure
+        self.domainFailures = domainFailures
     }
 }
 
@@ -599,6 +696,7 @@ extension IngressStatus: @unsafe Packed {
         unavailable = unsafe Array(unpacking: raw.unavailable, raw.n_unavailable)
         orderFailure = unsafe String(unpacking: raw.order_failure)
         floatingFailure = unsafe String(unpacking: raw.floating_failure)
+        domainFailures = unsafe Array(unpacking: raw.domain_failures, raw.n_domain_failures)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressStatus, _ arena: MessageArena) {
@@ -612,5 +710,49 @@ extension IngressStatus: @unsafe Packed {
         unsafe raw.unavailable = arena.copy(unavailable)
         unsafe raw.order_failure = arena.copy(orderFailure)
         unsafe raw.floating_failure = arena.copy(floatingFailure)
+        unsafe raw.n_domain_failures = domainFailures.count
+        unsafe raw.domain_failures = arena.copy(domainFailures)
+    }
+}
+
+package struct DomainFailure: WireMessage {
+    /// "HOST/PATH", or a port such as "2222/tcp".
+    package var domain: String
+    /// Human-readable.
+    package var reason: String
+
+    package init() { self.init(domain: "") }
+
+    package init(domain: String = "", reason: String = "") {
+        self.domain = domain
+        self.reason = reason
+    }
+}
+
+extension DomainFailure {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DomainFailure: @unsafe Packed {
+    package static var name: StaticString { "DomainFailure" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__DomainFailure>) {
+        unsafe martlet__ingress__domain_failure__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Ingress__DomainFailure) {
+        self.init()
+        domain = unsafe String(unpacking: raw.domain)
+        reason = unsafe String(unpacking: raw.reason)
+    }
+
+    package func pack(into raw: inout Martlet__Ingress__DomainFailure, _ arena: MessageArena) {
+        unsafe raw.domain = arena.copy(domain)
+        unsafe raw.reason = arena.copy(reason)
     }
 }

@@ -118,7 +118,7 @@ extension ServiceConverter {
         // Nothing tells a command that is meant to end from a worker, so it may end with 0 and stay
         // done.
         let hasOwnCommand = ["command", "entrypoint", "build"].contains { node[$0] != nil }
-        let isServer = hasPorts || node["healthcheck"] != nil || !service.options.domains.isEmpty
+        let isServer = hasPorts || node["healthcheck"] != nil || service.options.usesIngress
         mayFinish =
             !isServer
             && (condition == nil ? hasOwnCommand || isOnlyAnAnchor : condition != "always")
@@ -156,7 +156,7 @@ extension ServiceConverter {
         let overlap: LifecycleOptions.Overlap =
             if let order {
                 order == "start-first" ? .yes : .no
-            } else if !service.options.domains.isEmpty {
+            } else if service.options.usesIngress {
                 .yes
             } else {
                 isServing && ending != .onExit ? .replicas : .no

@@ -65,8 +65,8 @@ extension ServiceConverter {
     func convertServices(_ ports: [PortMapping], hasCheck: Bool) throws {
         let options = service.options
         guard !service.isJob else {
-            if let domain = options.domains.first {
-                throw fail("a job cannot have a domain", at: domain.place)
+            if let place = options.domains.first?.place ?? options.ingressPorts.first?.place {
+                throw fail("a job cannot have a domain, or a port of the ingress", at: place)
             }
             return
         }
@@ -74,11 +74,12 @@ extension ServiceConverter {
             (domain: $0, port: try $0.port ?? domainPort(ports, $0))
         }
         let declared = ports.first { !$0.container.isUDP }?.container.numbers.lowerBound
+        let forwarded = options.ingressPorts.first { !$0.published.isUDP }?.target
         let main =
-            options.port ?? domains.first?.port
+            options.port ?? domains.first?.port ?? forwarded
             ?? declared.flatMap { isAmbiguous($0, ports) ? nil : $0 }
-        let isServed = !domains.isEmpty || options.port != nil
-        let isPeer = hasCheck && domains.isEmpty && !peers.isEmpty
+        let isServed = !domains.isEmpty || options.port != nil || forwarded != nil
+        let isPeer = hasCheck && !options.usesIngress && !peers.isEmpty
         let check = isPeer ? "none" : hasCheck ? "container" : isServed ? "tcp" : "none"
         if isPeer {
             addSection(
@@ -91,25 +92,50 @@ extension ServiceConverter {
                 "X-Service alias-\(alias.serviceName)", name: alias.serviceName,
                 port: isServed || !hasOwnNetwork && hasAddress ? main : nil, check: check)
         }
-        var served = [main]
-        for (domain, port) in domains {
-            guard hasAddress, !isAmbiguous(port, ports) else {
+        var sections: [PortRange: String] = main.map { [PortRange($0): "X-Service"] } ?? [:]
+        for entry in try ingressEntries(domains) {
+            let (port, number) = (entry.port, entry.port.numbers.lowerBound)
+            guard hasAddress, !isAmbiguous(number, ports) else {
                 throw fail(
-                    "the ingress cannot reach its port \(port), which is not on a network of its "
+                    "the ingress cannot reach its port \(number), which is not on a network of its "
                         + "own or is also a published port",
-                    at: domain.place)
+                    at: entry.place)
             }
-            let section = port == main ? "X-Service" : "X-Service port-\(port)"
-            if !served.contains(port) {
+            let suffix = port.isUDP ? "\(number)-udp" : "\(number)"
+            let section = sections[port] ?? "X-Service port-\(suffix)"
+            if sections.updateValue(section, forKey: port) == nil {
                 addSection(
-                    section, name: derivedName("\(port)"), port: port,
-                    check: check)
-                served.append(port)
+                    section, name: derivedName(suffix), port: number,
+                    check: port.isUDP && check == "tcp" ? "none" : check)
+                if port.isUDP { add(section, "Protocol", "udp", node) }
             }
-            unit.add(
-                section, "Domain", domain.rule.replacing("%", with: "%%"), at: domain.place,
-                isStrict: true)
+            let value = entry.words.joined(separator: " ").replacing("%", with: "%%")
+            unit.add(section, entry.key, value, at: entry.place, isStrict: true)
         }
+    }
+
+    /// The lines of `Domain=` and `IngressPort=`, each with the container's port.
+    private func ingressEntries(_ domains: [(domain: MartletOptions.Domain, port: UInt16)]) throws
+        -> [(key: String, words: [String], port: PortRange, place: Place)]
+    {
+        try domains.map { domain, port in
+            let secret = try domain.password.map { try FileSource($0, in: project).name }
+            let password = secret.map { ["password=\(context.inputs.secrets[$0] ?? $0)"] } ?? []
+            return (
+                "Domain", [domain.rule] + domain.options + password, PortRange(port), domain.place
+            )
+        }
+            + service.options.ingressPorts.map {
+                (
+                    "IngressPort", [$0.published.span] + $0.options,
+                    PortRange($0.target, isUDP: $0.published.isUDP), $0.place
+                )
+            }
+    }
+
+    /// A port that the ingress forwards as it is will not be that of the domains.
+    func isIngressTarget(_ port: UInt16) -> Bool {
+        service.options.ingressPorts.contains { $0.target == port && !$0.published.isUDP }
     }
 
     /// Members of a database cluster become healthy only after they have reached each other, so
@@ -153,7 +179,9 @@ extension ServiceConverter {
         -> UInt16
     {
         if let port = service.options.port { return port }
-        let tcp = ports.filter { !$0.container.isUDP }
+        let tcp = ports.filter {
+            !$0.container.isUDP && !isIngressTarget($0.container.numbers.lowerBound)
+        }
         if let web = tcp.first(where: { $0.host?.span == "80" }) {
             return web.container.numbers.lowerBound
         }

@@ -69,7 +69,7 @@ extension ServiceConverter {
 
     /// The port for the domains of a service that declares none.
     func exposedPort(for domain: MartletOptions.Domain) throws -> UInt16 {
-        let ports = imageConfig?.ports ?? []
+        let ports = (imageConfig?.ports ?? []).filter { !isIngressTarget($0) }
         let port = ports.count == 1 ? ports[0] : 80
         guard ports.count <= 1 || ports.contains(port) else {
             throw fail(

@@ -60,9 +60,16 @@ extension ServiceConverter {
 
     /// Returns all ports that the service declares.
     func convertPorts() throws -> [PortMapping] {
-        let ports = try node.items("ports").map { try PortMapping(port: $0) }
+        var ports = try node.items("ports").map { try PortMapping(port: $0) }
         var published: Set<String> = []
-        for port in ports {
+        for (index, port) in ports.enumerated() {
+            // The entry remains for Docker.
+            if hasOwnNetwork,
+                service.options.ingressPorts.contains(where: { $0.published == port.host })
+            {
+                ports[index].host = nil
+                continue
+            }
             if networkMode == "host" {
                 if !port.isLoopback { add("X-Martlet", "Public", "\(port.container)", port.node) }
             } else if !hasOwnNetwork {

@@ -51,7 +51,7 @@ extension ServiceConverter {
         guard service.replicas == 1 else { return true }
         guard !isAlone else { return false }
         let publishes =
-            node["ports"]?.list?.isEmpty == false && service.options.domains.isEmpty
+            node["ports"]?.list?.isEmpty == false && !service.options.usesIngress
             || node["network_mode"]?.scalar == "host"
         if startsFirst, !publishes, !service.options.isOn("Exclusive"), mayShareMounts {
             return true

@@ -12,10 +12,11 @@ struct LikelyMistakes {
     static func report(in services: [Service], _ root: Node, _ messages: Messages) {
         let mistakes = LikelyMistakes(
             messages: messages, hasProxy: services.contains(where: isProxy))
+        let nodes = services.map(\.node)
         for service in services {
             mistakes.checkNumbers(service.node)
             mistakes.checkExtensions(of: service.node)
-            if service.options.domains.isEmpty { mistakes.checkRoutes(service.node) }
+            if !service.options.usesIngress { mistakes.checkRoutes(service.node, among: nodes) }
         }
         for (_, volume) in root["volumes"]?.mapping?.entries ?? [] {
             mistakes.checkExtensions(of: volume)
@@ -76,7 +77,7 @@ struct LikelyMistakes {
             } == true
     }
 
-    private func checkRoutes(_ service: Node) {
+    private func checkRoutes(_ service: Node, among services: [Node]) {
         if let entry = service["x-ports"]?.children.first(where: {
             $0.scalar?.contains("/http") == true
         }) {
@@ -84,18 +85,12 @@ struct LikelyMistakes {
             advise("'x-ports' has no effect", host: host, entry)
         }
         guard !hasProxy else { return }
-        let labels = [service["labels"], service["deploy"]?["labels"]].flatMap {
-            $0?.mapping?.entries ?? []
-        }
-        for (name, value) in labels where name.hasPrefix("traefik.http.") && name.hasSuffix(".rule")
-        {
-            let rest = value.scalar?.firstRange(of: "Host(`").flatMap {
-                value.scalar?[$0.upperBound...]
-            }
-            let host = rest.map { String($0.prefix { $0 != "`" }) }
-            advise(
-                "Traefik's rule has no effect, because the project has no Traefik", host: host,
-                value)
+        if let labels = TraefikLabels(service, among: services) {
+            let rest = labels.untranslated.map { "; the middleware '\($0)' has no equivalent" }
+            messages.warn(
+                "Traefik's rule has no effect, because the project has no Traefik; write "
+                    + "'x-martlet: \(labels.options)' in the service" + rest.joined(),
+                at: labels.origin.place)
         }
         let others = [
             ("caddy", service["labels"]?["caddy"]),

@@ -1,3 +1,5 @@
+internal import Base
+
 /// The raw value is nftables' name of the header.
 package enum AddressFamily: String, CaseIterable, Sendable {
     case ipv4 = "ip"
@@ -5,7 +7,7 @@ package enum AddressFamily: String, CaseIterable, Sendable {
 
     /// Fails unless the text is an IP address.
     package init?(address text: some StringProtocol) {
-        if IPv4Address(text) != nil {
+        if IPAddress.number(ofIPv4: Substring(text)) != nil {
             self = .ipv4
             return
         }
