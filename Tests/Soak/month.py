@@ -1,7 +1,4 @@
-"""A month with an application, on three members. Each everyday step is one command. The tests run in order.
-
-A redirect from `www`, and a TCP port at the domain's address, are no steps yet: the ingress has neither.
-"""
+"""A month with an application, on three members. Each everyday step is one command. The tests run in order."""
 
 import json
 import os
@@ -28,7 +25,7 @@ SOURCE = ROOT / "Tests" / "Cases" / "month"
 DOCKERFILE = "FROM scratch\nADD base.tar.gz /\nADD redis.tar.gz /\nENV PATH=/usr/bin:/usr/sbin\n"
 REDIS = """
 import socket, sys
-link = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+link = socket.create_connection((sys.argv[2] if sys.argv[2:] else "127.0.0.1", int(sys.argv[1])), timeout=10)
 link.sendall(b"GET order\\r\\n")
 print(link.recv(99).split()[1].decode())
 """
@@ -113,6 +110,14 @@ def test_a_second_domain():
     path.write_text(path.read_text().replace('lab.test}"]', 'lab.test}", "shop.${DOMAIN:-lab.test}"]'))
     up()
     assert site("shop.lab.test") == site()
+
+
+def test_a_redirect_from_www():
+    path, www = (PROJECT / "compose.yaml", '{domain: "www.${DOMAIN:-lab.test}", redirect: "${DOMAIN:-lab.test}"}')
+    path.write_text(path.read_text().replace('lab.test}"]', f'lab.test}}", {www}]'))
+    up()
+    moved = acme.curl("https://www.lab.test/?a=b", "10.99.0.3", "--location", "--write-out", "%{url_effective}")
+    assert moved.stdout.splitlines() == [site(), "https://lab.test/?a=b"]
 
 
 def test_one_replica_becomes_two():
@@ -227,6 +232,21 @@ def test_a_drain_moves_the_volumes():
         assert rig("outside", sys.executable, "-c", REDIS, str(port)).stdout == "real\n"
     martlet("machine", "uncordon", source)
     assert home("lab_data") != source
+
+
+def test_a_port_answers_on_every_machine_while_its_volume_moves():
+    def tcp(*words):
+        return martlet("compose", "-f", PROJECT / "tcp.yaml", *words).stdout
+
+    def answers():
+        return [rig("outside", sys.executable, "-c", REDIS, "2222", f"10.99.0.{last}").stdout for last in (1, 2, 3)]
+
+    assert "port 2222/tcp" in tcp("up") and "port 2222/tcp" in tcp("ps")
+    tcp("exec", "-T", "server", "redis-cli", "-p", "2222", "set", "order", "public")
+    assert answers() == ["public\n"] * 3
+    martlet("volume", "move", "tcp:tcp_data", next(name for name in ("n1", "n2") if name != home("tcp_data")))
+    assert answers() == ["public\n"] * 3
+    tcp("down", "--volumes", "--yes")
 
 
 def test_the_logs_of_a_container_that_has_moved():

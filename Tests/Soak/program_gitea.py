@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import shutil
 import subprocess
 import tarfile
 import uuid
@@ -44,15 +45,19 @@ def git(*words):
     known = f"-o HostKeyAlias=gitea -o UserKnownHostsFile={FOLDER}/known_hosts -o StrictHostKeyChecking=accept-new"
     settings = [f"core.sshCommand=ssh -F none -i {KEY} -o BatchMode=yes {known}", "user.name=soak", "user.email=<>"]
     options = [word for setting in settings for word in ("-c", setting)]
-    return rig("outside", "git", "-C", str(CLONE), *options, *words).stdout
+    return rig("outside", "git", "-C", str(CLONE), *options, *map(str, words)).stdout
 
 
 def push_a_commit():
-    """Over the published SSH port. The server must still have the commit that was pushed last."""
-    remote = f"ssh://git@{machines()[services()['server']['machines'][0]]}:222/soak/notes.git"
-    assert git("ls-remote", remote, "main").split()[:1] == git("for-each-ref", "--format=%(objectname)").split()
+    """Over SSH. The server must still have the commit that was pushed last, and every machine gives the new one."""
+    remotes = [f"ssh://git@{address}:222/soak/notes.git" for address in machines().values()]
+    assert git("ls-remote", remotes[0], "main").split()[:1] == git("for-each-ref", "--format=%(objectname)").split()
     git("commit", "--allow-empty", "--message", uuid.uuid4().hex)
-    git("push", remote, "main")
+    git("push", remotes[-1], "main")
+    for remote in remotes:
+        git("clone", remote, FOLDER / "copy")
+        assert git("-C", FOLDER / "copy", "rev-parse", "origin/main") == git("rev-parse", "main"), remote
+        shutil.rmtree(FOLDER / "copy")
 
 
 def boot():

@@ -31,7 +31,7 @@ services:
       - db
     x-martlet:
       domains: [git.test]
-      port: 3000
+      ports: ["222:22"]
 
   db:
     image: ${REGISTRY}/library/postgres:17

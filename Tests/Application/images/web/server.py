@@ -6,6 +6,7 @@ POST /payment   200 after a query of four seconds
 GET /rows       the IDs of all rows
 GET /reports    the number of rows that each run of the nightly job counted
 GET /runs       the runs of the services `invoices` and `seed`
+GET /client     the client's address, as the ingress tells it
 GET /healthz    200, also without the database
 """
 
@@ -68,6 +69,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(200, lambda: database.execute(QUERIES[self.path]))
         elif self.path == "/":
             self.answer(200, lambda: GREETING)
+        elif self.path == "/client":
+            self.answer(200, lambda: self.headers["X-Forwarded-For"])
         elif self.path == "/healthz":
             self.answer(200, lambda: "ok")
         else:
