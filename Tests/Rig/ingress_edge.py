@@ -34,15 +34,17 @@ while read -r method path _; do
     printf 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'
 done
 """
-PROJECT = {
-    "name": "edge",
-    "services": {
-        "name": {
-            "image": PROBE,
-            "command": ["sh", "-c", "trap exit TERM; nc -ll -p 22 -e hostname & wait"],
-            "x-martlet": {"ports": ["2222:22"], "MachineMetadata": "edge=here"},
-        }
-    },
+# The second takes ncat from its machine. It has the port at which containers find the cluster's DNS.
+SERVICES = {
+    "name": ({"command": ["sh", "-c", "trap exit TERM; nc -ll -p 22 -e hostname & wait"]}, "2222:22"),
+    "echo": (
+        {
+            "command": ["/usr/bin/ncat", "-ukl", "7", "-e", "/bin/cat"],
+            "init": True,
+            "volumes": ["/usr:/usr:ro", "/usr/lib:/lib:ro", "/usr/lib64:/lib64:ro"],
+        },
+        "53:7/udp",
+    ),
 }
 # It prints what the server answers to its second argument, in which \r and \n stand for those bytes.
 SPEAK = """
@@ -82,8 +84,6 @@ def setup():
 
 def cleanup():
     martlet("ingress", "configure", "--trusted-proxies", "default", "--floating-address", "default")
-    martlet("machine", "label", "n1", "edge=")
-    martlet("machine", "label", "n2", "edge=")
 
 
 def start(name, text):
@@ -107,6 +107,18 @@ def seen(*options, url="edge.test/headers", **keys):
 
 def speak(address, port, words="", transport="tcp"):
     return rig("outside", sys.executable, "-c", SPEAK, f"{address}:{port}:{transport}", words, check=False).stdout
+
+
+def deploy_ports(machine):
+    services = {
+        name: keys | {"image": PROBE, "x-martlet": {"ports": [port], "MachineID": machine}}
+        for name, (keys, port) in SERVICES.items()
+    }
+    file = save("compose.yaml", json.dumps({"name": "edge", "services": services}))
+    assert "port 2222/tcp" in martlet("compose", "-f", file, "up").stdout
+    for address in (N1, N2):
+        assert speak(address, 2222) == "name\n"
+        until("UDP is answered", lambda at=address: speak(at, 53, "ping", "udp") == "ping")
 
 
 def trust(ranges):
@@ -161,11 +173,19 @@ def test_headers_of_64_kib_pass_in_both_directions():
 def test_a_post_shares_a_connection_and_is_never_repeated():
     urls = ["http://noting.test/post"] * 5
     assert get("noting.test/post", "--data", "", *urls).count("ok 200") == 6
-    assert status("noting.test/drop", "-X", "POST", "-H", "Content-Length: 0") == "502"
+    assert status("noting.test/drop", "--data", "") in ("000", "502")
+    # curl would repeat a request that HTTP/2 calls refused.
+    assert status("noting.test/drop", "--data", "", "https://noting.test/post", scheme="https") == "502"
     assert (status("noting.test/drop"), status("noting.test/wait")) == ("502", "504")
     noted = [line.split() for line in sh("n1", "cat /tmp/noted").splitlines()]
-    assert len({port for _, path, port in noted if path == "/post"}) < 6, noted
-    assert [method for method, path, _ in noted if path == "/drop"] == ["POST"] + ["GET"] * 4, noted
+    assert len({port for _, _, port in noted[:6]}) < 6, noted
+    assert [method for method, path, _ in noted if path == "/drop"] == ["POST"] * 2 + ["GET"] * 4, noted
+
+
+@slow
+def test_one_address_has_a_quarter_of_the_connections_and_ten_seconds_for_a_handshake():
+    kept = rig("outside", sys.executable, "-c", CROWD, N1, "8200").stdout.split()
+    assert kept == ["8000", "0"], kept
 
 
 def test_only_a_trusted_proxy_names_the_client():
@@ -186,19 +206,26 @@ def test_only_a_trusted_proxy_names_the_client():
     assert acme.domain("front.martlet.dev")["certificate_state"] == "external"
 
 
-def test_ports_follow_their_service_and_belong_to_its_project():
+def test_ports_answer_on_every_machine_and_belong_to_one_project():
     echo = "[Service]\nExecStart=ncat -{}kl ${{MARTLET_PORT}} -e /bin/cat\n[X-Service]\nPort=auto\nIngressPort={}\n"
     start("udp.service", echo.format("u", "5353\nProtocol=udp"))
     start("mail.service", echo.format("", "25 proxy-protocol=yes"))
-    martlet("machine", "label", "n2", "edge=here")
-    assert "port 2222/tcp" in martlet("compose", "-f", save("compose.yaml", json.dumps(PROJECT)), "up").stdout
+    deploy_ports("n2")
+    assert "Address" in martlet("compose", "-p", "edge", "exec", "-T", "name", "nslookup", "-type=a", "echo").stdout
     for address in (N1, N2):
-        assert speak(address, 2222) == "name\n"
         until("UDP is answered", lambda at=address: speak(at, 5353, "ping", "udp") == "ping")
     header = "import socket; print(socket.create_connection(('10.99.0.2', 25)).recv(99)[16:20].hex())"
     until("the header names the client", lambda: rig("outside", sys.executable, "-c", header).stdout == "0a6300fe\n")
+    trust(acme.BRIDGE)
+    assert speak(N1, 2222) == speak(N1, 2222, f"PROXY TCP4 {CLIENT} 192.0.2.1 5000 22\r\n") == "name\n"
+    trust("default")
     other = save("other.service", echo.format("", "2222"))
     assert "cannot share a port" in martlet("unit", "start", "--namespace=other", other, code=1).stderr
+
+
+@slow
+def test_ports_follow_their_containers_to_another_machine():
+    deploy_ports("n1")
 
 
 @slow
@@ -213,7 +240,16 @@ def test_a_port_that_another_program_has_leaves_the_rest_working():
     acme.await_domain("7000/tcp", "none")
     martlet("ingress", "configure", "--floating-address", FLOATING)
     until("the floating address has the port", lambda: get("x:7000/", at=FLOATING) == "late 200")
+    assert speak(FLOATING, 53, "ping", "udp") == "ping"
     await_health()
+
+
+@slow
+def test_an_address_of_a_passthrough_balancer_is_served():
+    """The route is that of docs/load-balancers.md."""
+    sh("n1", "ip route replace local 203.0.113.10/32 dev lo")
+    rig("outside", "ip", "route", "add", "203.0.113.10", "via", N1)
+    assert status("edge.test/", at="203.0.113.10", scheme="https") == "200"
 
 
 @slow
@@ -224,11 +260,6 @@ def test_a_worker_asks_for_the_password_after_a_reboot_without_the_store():
     assert status("edge.test/admin", at=N2) == "401"
     sh("n1", "systemctl start martlet-store.socket martlet-store@n1")
     await_health()
-
-
-@slow
-def test_one_address_has_a_quarter_of_the_connections_and_ten_seconds_for_a_handshake():
-    assert rig("outside", sys.executable, "-c", CROWD, N1, "8200").stdout.split() == ["8000", "0"]
 
 
 def test_the_check_fails_three_times_before_a_shutdown_goes_on():

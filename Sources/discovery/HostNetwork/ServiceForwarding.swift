@@ -62,12 +62,23 @@ package struct ServiceForwarding {
                     return instance.transport == .udp
                         && [0, instance.port, instance.containerPort].contains(wanted.port)
                 }
-        }
+        }.map(direct)
         let priority = all.map(\.instance.priority).min()
         datagrams.forward(port.numbers.lowerBound, to: all.map(\.endpoint))
         guard !all.isEmpty else { return }
         ingressPorts.append(
             (port.numbers.lowerBound, all.filter { $0.instance.priority == priority }))
+    }
+
+    /// Through the tunnel, a program that listens on all addresses of another machine would answer
+    /// from an address that was not asked. These datagrams have crossed the open network anyway.
+    private func direct(_ target: Target) -> Target {
+        let instance = target.instance
+        guard !target.endpoint.isContainer, instance.machine != records.machine,
+            instance.address == records.plan.peers[instance.machine]?.address,
+            IPv4Address(instance.address) != nil
+        else { return target }
+        return Target(instance: instance, endpoint: .init(instance.address, instance.port))
     }
 
     /// The loopback and the gateway stay the machine's own, because containers find their DNS there.

@@ -7,6 +7,9 @@ internal import ServiceRegistration
 /// acknowledgement, as after a crash. It repeats only GET and HEAD. That time-out would also end an
 /// upload that the service reads slowly, so large bodies and WebSockets go to the second, NAME.write,
 /// where each has a connection of its own.
+///
+/// When a shared connection breaks, haproxy tells a client of HTTP/2 that its request was not processed
+/// (REFUSED_STREAM), and the client sends it again. So their other methods go to the second as well.
 struct Backend: Equatable {
     let name: String
     let policy: Sites.Policy
@@ -44,6 +47,12 @@ struct Backend: Equatable {
 
     var sections: [String] {
         guard !policy.isPort else { return section("backend \(name)", forwarding + servers) }
+        if let target = options.redirect {
+            let redirect = "http-request redirect prefix %[var(txn.scheme)]://\(target) code 308"
+            return names.flatMap {
+                section("backend \($0)", ($0 == name ? table : []) + access + handling + [redirect])
+            }
+        }
         // A service closes a connection that has been idle for a second or more. A POST that met that
         // moment would fail, so haproxy closes it first.
         let shared = [
@@ -51,15 +60,13 @@ struct Backend: Equatable {
             "http-request disable-l7-retry unless { method GET HEAD }",
             Backend.checks + " tcp-ut 2s pool-purge-delay 100ms" + transport(alpn: "h2,http/1.1"),
         ]
-        // HTTP/2 has flow control of its own, so its streams can share a connection.
-        let own =
-            options.serviceProtocol == .h2c
-            ? ["http-reuse safe"] : ["http-reuse never", "option http-server-close"]
+        let own = [
+            "http-reuse never", "option http-server-close",
+            Backend.checks + " max-reuse 0" + transport(alpn: "h2,http/1.1 ws h1"),
+        ]
         let rules = access + handling
         return section("backend \(name)", table + rules + shared + servers)
-            + section(
-                "backend \(name).write",
-                rules + own + [Backend.checks + transport(alpn: "h2,http/1.1 ws h1")] + servers)
+            + section("backend \(name).write", rules + own + servers)
     }
 
     private var forwarding: [String] {
@@ -129,9 +136,6 @@ struct Backend: Equatable {
 
     private var handling: [String] {
         var rules = prefixRemoval
-        if let target = options.redirect {
-            rules.append("http-request redirect prefix %[var(txn.scheme)]://\(target) code 308")
-        }
         if options.isOn(.sticky) {
             let stem = Hex.id(Hash64.of(Array(policy.path.utf8))).prefix(6)
             rules.append(

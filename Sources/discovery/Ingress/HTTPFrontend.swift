@@ -37,7 +37,7 @@ struct HTTPFrontend: Equatable {
             .filter { $0.value.count > 1 && $0.value.contains(where: isRestricted) }
         guard !hosts.isEmpty else { return }
         let routes = hosts.values.joined().map {
-            "\($0.domain.lowercased())/ \(isRestricted($0) ? $0.backend : "-")"
+            "\($0.domain.lowercased())/ \(isRestricted($0) ? $0.backend : "open")"
         }
         guarded = [
             ProxyFile("guarded", hosts.keys.sorted()), ProxyFile("guards", routes.sorted(by: >)),
@@ -64,6 +64,7 @@ struct HTTPFrontend: Equatable {
                 "backend successor",
                 [
                     "http-request set-log-level silent", "timeout server 25h", "timeout tunnel 25h",
+                    "http-reuse never", "option http-server-close",
                     "server next \(HTTPFrontend.successor) send-proxy-v2",
                 ])
     }
@@ -122,7 +123,7 @@ struct HTTPFrontend: Equatable {
             "\(isGuarded) !{ var(txn.plain) -m found }",
             "\(isGuarded) { path,url_dec -m sub // }",
             "{ var(txn.plain) -m sub /./ /../ \\\\ ; }",
-            "{ var(txn.meant) -m found } !{ var(txn.meant) -m str - } "
+            "{ var(txn.meant) -m found } !{ var(txn.meant) -m str open } "
                 + "!{ var(txn.meant),strcmp(txn.backend) eq 0 }",
         ]
         return [
@@ -153,7 +154,8 @@ struct HTTPFrontend: Equatable {
             "use_backend %[var(txn.backend)] if { method GET HEAD } !{ req.hdr(upgrade) -m found } "
                 + "{ var(txn.backend) -m found }",
             "use_backend \(ReadinessCheck.backend) unless { var(txn.backend) -m found }",
-            "use_backend %[var(txn.backend)] if { req.hdr_val(content-length) le \(Limits.smallBody) }",
+            "use_backend %[var(txn.backend)] if { req.hdr_val(content-length) le \(Limits.smallBody) } "
+                + "{ fc_http_major 1 } !{ req.hdr(upgrade) -m found }",
             "use_backend %[var(txn.backend)].write",
         ]
     }

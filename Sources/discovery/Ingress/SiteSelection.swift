@@ -86,20 +86,23 @@ struct SiteSelection {
         sites.failures.append(DomainFailure(domain: domain.description, reason: reason))
     }
 
-    /// Routes without options share a backend if they have the same services.
+    /// Routes with the same services and options share a backend, unless it counts or admits clients.
     private mutating func addBackend(
         of domain: ServiceDomain, _ rule: IngressRule, _ record: DomainRecord
     ) -> String? {
         guard let first = rule.services.first?.service, ServiceRegistration.isName(first) else {
             return nil
         }
-        let isShared = rule.options.isEmpty && domain.port == nil
+        let options = rule.knownOptions
+        let isShared =
+            options.map { $0.password == nil && $0.rateLimit == nil } == true && domain.port == nil
+        let isPlain = isShared && rule.options.isEmpty
         let identity =
             [record.namespace] + rule.services.map { "\($0.service) \($0.port)" }
-            + (isShared ? [] : [domain.description] + rule.options)
+            + (isPlain ? [] : [isShared ? domain.path : domain.description] + rule.options)
         let name = "\(first).\(Hex.id(Hash64.of(Array(identity.joined(separator: "/").utf8))))"
         guard sites.backends[name] == nil else { return name }
-        if !isShared { sites.policies[name] = policy(of: domain, rule, record) }
+        if !isPlain { sites.policies[name] = policy(of: domain, rule, record) }
         var seen: Set<String> = []
         let targets = sites.policies[name]?.options.redirect == nil ? rule.services : []
         sites.backends[name] = targets.flatMap {
