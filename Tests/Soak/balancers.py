@@ -44,7 +44,7 @@ def configuration(mode, balancer):
     source = f"source {balancer.source}"
     if mode == "tls":
         lines = ["mode http", source, f"bind {balancer.front}:80", f"bind {balancer.front}:443 ssl crt {CERTIFICATE}"]
-        lines += ["option forwardfor", "http-request redirect scheme https unless { ssl_fc }"]
+        lines += ["option forwardfor", "http-request redirect prefix https://%[hdr(host),field(1,:)] unless { ssl_fc }"]
         return section("web", [*lines, "http-request set-header X-Forwarded-Proto https"], 80)
     options = "send-proxy-v2 check-send-proxy" if mode == "proxy" else ""
     return "".join(
