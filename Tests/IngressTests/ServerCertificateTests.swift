@@ -1,3 +1,4 @@
+import Base
 import IngressKeys
 import TLS
 import Testing
@@ -25,6 +26,31 @@ struct ServerCertificateTests {
         )
         for file in [marked, wide, clean.pem] {
             #expect(try ServerCertificate(chain: file, key: file) == clean)
+        }
+    }
+
+    @Test func anOperatorsFilesMayBeSwappedJoinedOrWithoutPEMsLines() throws {
+        let made = issue(["a.test"])
+        let (leaf, issuer, key) = (made.certificate.pem, ca.certificate.pem, made.key.pem)
+        let base64 = { (pem: [UInt8]) in
+            Array(pem.split(separator: 10).dropFirst().dropLast().joined(separator: [13, 10]))
+        }
+        let der = { (pem: [UInt8]) in
+            Base64.decode(String(decoding: base64(pem).filter { $0 > 13 }, as: UTF8.self)) ?? []
+        }
+        let joined = Array([leaf, issuer, key].map { $0.dropLast() }.joined())
+        let forms: [[[UInt8]]] = [
+            [key, leaf + issuer], [joined], [der(leaf) + der(issuer), der(key)],
+            [base64(leaf), issuer + key], [issue(["b.test"]).key.pem + leaf, key + issuer],
+            [leaf + issuer, key + issue(["b.test"]).certificate.pem],
+        ]
+        let clean = try ServerCertificate(chain: leaf + issuer, key: key)
+        for files in forms {
+            #expect(try ServerCertificate(files: try files.map(CertificateFile.init)) == clean)
+        }
+        for bytes in [[], Array(der(leaf).dropLast()), der(leaf) + [0x30], Array(key.dropLast(40))]
+        {
+            #expect(throws: CertificateError.self) { try CertificateFile(bytes) }
         }
     }
 

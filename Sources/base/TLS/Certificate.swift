@@ -157,6 +157,14 @@ internal import Glibc
         return unsafe String(cString: text).lowercased()
     }
 
+    /// The identifier of its issuer's key; nil if it has no such extension.
+    package var authorityKeyID: [UInt8]? {
+        guard let id = unsafe X509_get0_authority_key_id(raw) else { return nil }
+        return unsafe Array(
+            UnsafeBufferPointer(
+                start: ASN1_STRING_get0_data(id), count: Int(ASN1_STRING_length(id))))
+    }
+
     /// SHA-256 of the whole, hexadecimal: two certificates with the same one are the same.
     package var fingerprint: String {
         var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))

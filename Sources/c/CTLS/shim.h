@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
+#include <openssl/pkcs12.h>
 #include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -80,6 +81,56 @@ static inline const ASN1_STRING *ctls_name_text(const GENERAL_NAME *name) {
     return name->type == GEN_IPADD ? name->d.iPAddress : name->d.ia5;
 }
 static inline void ctls_free_names(GENERAL_NAMES *names) { GENERAL_NAMES_free(names); }
+
+// These write the content of a file as PEM. Each returns 1 on success, and 0 for another format.
+static inline int ctls_write_certificates(BIO *out, STACK_OF(X509) *certificates) {
+    for (int place = 0; place < sk_X509_num(certificates); place++)
+        if (!PEM_write_bio_X509(out, sk_X509_value(certificates, place))) return 0;
+    return 1;
+}
+
+// It frees `bundle`, which may be null.
+static inline int ctls_write_pkcs7(BIO *out, PKCS7 *bundle) {
+    int ok = bundle && PKCS7_type_is_signed(bundle) && bundle->d.sign
+        && ctls_write_certificates(out, bundle->d.sign->cert);
+    PKCS7_free(bundle);
+    return ok;
+}
+
+// Returns -1 for a file that cannot be decrypted without a password.
+static inline int ctls_write_pkcs12(BIO *out, const unsigned char *der, long count) {
+    PKCS12 *archive = d2i_PKCS12(NULL, &der, count);
+    if (!archive) return 0;
+    EVP_PKEY *key = NULL;
+    X509 *leaf = NULL;
+    STACK_OF(X509) *others = NULL;
+    int ok = PKCS12_parse(archive, NULL, &key, &leaf, &others)
+        && (!key || PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL))
+        && (!leaf || PEM_write_bio_X509(out, leaf)) && ctls_write_certificates(out, others);
+    sk_X509_pop_free(others, X509_free);
+    X509_free(leaf);
+    EVP_PKEY_free(key);
+    PKCS12_free(archive);
+    return ok ? 1 : -1;
+}
+
+// Certificates, one after the other; or a PKCS #7 bundle; or a key, which may be encrypted.
+static inline int ctls_write_der(BIO *out, const unsigned char *der, long count) {
+    const unsigned char *next = der, *end = der + count;
+    for (X509 *one; (one = d2i_X509(NULL, &next, end - next)); X509_free(one))
+        PEM_write_bio_X509(out, one);
+    if (next != der) return next == end;
+    if (ctls_write_pkcs7(out, d2i_PKCS7(NULL, &next, count))) return 1;
+    next = der;
+    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &next, count);
+    next = der;
+    X509_SIG *encrypted = key ? NULL : d2i_X509_SIG(NULL, &next, count);
+    int ok = key ? PEM_write_bio_PrivateKey(out, key, NULL, NULL, 0, NULL, NULL)
+                 : encrypted && PEM_write_bio_PKCS8(out, encrypted);
+    X509_SIG_free(encrypted);
+    EVP_PKEY_free(key);
+    return ok;
+}
 
 static inline X509_EXTENSION *ctls_extension(X509V3_CTX *context, int nid, const char *value) {
     return X509V3_EXT_conf_nid(NULL, context, nid, value);

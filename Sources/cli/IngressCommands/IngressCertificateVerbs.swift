@@ -34,11 +34,12 @@ package struct CertificateAddVerb: Verb {
             more: """
                 It is served for every domain that it is valid for, and none is ordered for those. \
                 It is stored under its first DNS name, in place of the certificate that has that \
-                name. Its key is a secret.
+                name. Its key is a secret. The files may be PEM, DER, PKCS #7 or PKCS #12, without \
+                a password.
                 """)
     }
-    @Argument(help: "The certificate with its intermediates (PEM).") package var chain: String
-    @Argument(help: "Its private key (PEM). Default: the first file.") package var key: String?
+    @Argument(help: "The certificate with its intermediates.") package var chain: String
+    @Argument(help: "Its private key. Default: the first file.") package var key: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}
 
@@ -71,13 +72,17 @@ package struct CertificateAddVerb: Verb {
     }
 
     private func read() throws(CommandError) -> ServerCertificate {
-        let text = try Descriptor.readAll(path: chain)
-        var keyText = text
-        if let key { keyText = try Descriptor.readAll(path: key) }
+        var files: [CertificateFile] = []
+        for path in [chain, key].compactMap(\.self) {
+            let bytes = try Descriptor.readAll(path: path)
+            do { files.append(try CertificateFile(bytes)) } catch {
+                throw .failed("cannot use '\(path.printable)': \(error)")
+            }
+        }
         let opening =
             "cannot use '\(chain.printable)'" + (key.map { " and '\($0.printable)'" } ?? "")
         let certificate: ServerCertificate
-        do { certificate = try ServerCertificate(chain: text, key: keyText) } catch {
+        do { certificate = try ServerCertificate(files: files) } catch {
             throw .failed("\(opening): \(error)")
         }
         let (start, end) = (

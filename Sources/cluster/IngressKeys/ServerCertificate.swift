@@ -11,6 +11,8 @@ package struct ServerCertificate: Equatable, Sendable {
     package let record: DomainCertificate
     /// The chain is only a leaf, and not one that has signed itself.
     package let lacksIssuer: Bool
+    /// How its CA is asked about it (RFC 9773, 4.1). Nil if it does not name its issuer's key.
+    package let renewalIdentifier: String?
 
     /// The bytes of `pem`, and the DNS names of a certificate.
     package static let limit = (bytes: 64 << 10, names: 200)
@@ -18,7 +20,26 @@ package struct ServerCertificate: Equatable, Sendable {
     /// The certificates may be in any order, and both arguments may be the same file.
     package init(chain text: [UInt8], key keyText: [UInt8]) throws(CertificateError) {
         let key = try PrivateKey(pem: keyText.span)
-        let chain = try ServerCertificate.chain(of: key, in: try Certificate.all(pem: text.span))
+        try self.init(try Certificate.all(pem: text.span), key)
+    }
+
+    /// From an operator's files, in any order. If several have a key, the last one's counts.
+    package init(files: [CertificateFile]) throws(CertificateError) {
+        let (all, keys) = (files.flatMap(\.certificates), files.compactMap(\.key))
+        guard !all.isEmpty else { throw .rejected("there is a key, but no certificate") }
+        guard let key = keys.last else {
+            throw .rejected("there is no private key. Give the certificate's file and the key's")
+        }
+        do { self = try ServerCertificate(all, key) } catch {
+            // The key's file may also have another certificate, such as the previous one.
+            guard files.last?.key != nil, let first = files.first, !first.certificates.isEmpty
+            else { throw error }
+            self = try ServerCertificate(first.certificates, key)
+        }
+    }
+
+    private init(_ certificates: [Certificate], _ key: PrivateKey) throws(CertificateError) {
+        let chain = try ServerCertificate.chain(of: key, in: certificates)
         // OpenSSL refuses weak keys and signatures here, as it would in haproxy.
         _ = try TLSContext(
             certifiedKey: try CertifiedKey(chain: chain, key: key), authorities: chain)
@@ -41,6 +62,9 @@ package struct ServerCertificate: Equatable, Sendable {
                 "with its chain it is larger than \(ServerCertificate.limit.bytes) bytes")
         }
         lacksIssuer = chain.count == 1 && !leaf.isSigned(by: leaf)
+        renewalIdentifier = leaf.authorityKeyID.map {
+            ServerCertificate.renewalIdentifier(issuerKey: $0, serial: leaf.serial)
+        }
         record = DomainCertificate(
             names: names.withoutRepeats, id: String(leaf.fingerprint.prefix(16)),
             notBefore: ServerCertificate.time(leaf.notBefore),
@@ -69,6 +93,16 @@ package struct ServerCertificate: Equatable, Sendable {
             (SystemKeys.ingressKeys + name.utf8, certificate?.pem),
             (SystemKeys.domainCertificates + name.utf8, record?.encoded),
         ]
+    }
+
+    /// The serial number is hexadecimal. DER puts a zero before one whose first bit is set.
+    package static func renewalIdentifier(issuerKey: [UInt8], serial: String) -> String {
+        let digits = serial.utf8.compactMap(Hex.value)
+        let bytes = stride(from: 1, to: digits.count, by: 2).map {
+            digits[$0 - 1] << 4 | digits[$0]
+        }
+        return base64URL(issuerKey) + "."
+            + base64URL(((bytes.first ?? 0x80) < 0x80 ? [] : [0]) + bytes)
     }
 
     private static func chain(of key: PrivateKey, in all: [Certificate]) throws(CertificateError)
