@@ -28,10 +28,11 @@ def outside_curl(*words):
     return rig("outside", "curl", "-sS", "--noproxy", "*", "--max-time", "10", *map(str, words), check=False)
 
 
-def start(address="10.99.0.1", seconds=90 * 86400):
+def start(address="10.99.0.1", seconds=90 * 86400, dns_server=f"{BRIDGE}:8053"):
     """Starts the CA until the rig goes down, and makes the cluster order from it.
 
-    The CA finds every name at `address`, and its certificates are valid for `seconds`.
+    The CA finds every name at `address`, unless it asks another `dns_server`.
+    Its certificates are valid for `seconds`.
     """
     self_signed(SERVER, f"IP:{BRIDGE}")
     settings = {"listenAddress": f"{BRIDGE}:14000", "managementListenAddress": f"{BRIDGE}:15000"}
@@ -42,7 +43,7 @@ def start(address="10.99.0.1", seconds=90 * 86400):
     dns = [f"-dns01={BRIDGE}:8053", f"-management={BRIDGE}:8055", f"-defaultIPv4={address}"]
     rig("spawn", "pebble-challtestsrv", *unused, *dns)
     steady = ["PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0"]
-    rig("spawn", "env", *steady, "pebble", "-config", str(config), "-dnsserver", f"{BRIDGE}:8053")
+    rig("spawn", "env", *steady, "pebble", "-config", str(config), "-dnsserver", dns_server)
     root = ("--fail", "--cacert", SERVER, f"https://{BRIDGE}:15000/roots/0")
     ROOT.write_text(until("pebble answers", lambda: outside_curl(*root).stdout))
     until("its DNS server answers", lambda: resolve("ready.test", address))

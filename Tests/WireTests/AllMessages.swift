@@ -124,6 +124,7 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     IngressSettings.self,
     AcmeAccount.self,
     DomainCertificate.self,
+    RenewalWindow.self,
     OrderAttempt.self,
     OrderRecord.self,
     IngressStatus.self,

@@ -412,6 +412,51 @@ void   martlet__ingress__domain_certificate__free_unpacked
   assert(message->base.descriptor == &martlet__ingress__domain_certificate__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__ingress__renewal_window__init
+                     (Martlet__Ingress__RenewalWindow         *message)
+{
+  static const Martlet__Ingress__RenewalWindow init_value = MARTLET__INGRESS__RENEWAL_WINDOW__INIT;
+  *message = init_value;
+}
+size_t martlet__ingress__renewal_window__get_packed_size
+                     (const Martlet__Ingress__RenewalWindow *message)
+{
+  assert(message->base.descriptor == &martlet__ingress__renewal_window__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__ingress__renewal_window__pack
+                     (const Martlet__Ingress__RenewalWindow *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__ingress__renewal_window__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__ingress__renewal_window__pack_to_buffer
+                     (const Martlet__Ingress__RenewalWindow *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__ingress__renewal_window__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Ingress__RenewalWindow *
+       martlet__ingress__renewal_window__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Ingress__RenewalWindow *)
+     protobuf_c_message_unpack (&martlet__ingress__renewal_window__descriptor,
+                                allocator, len, data);
+}
+void   martlet__ingress__renewal_window__free_unpacked
+                     (Martlet__Ingress__RenewalWindow *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__ingress__renewal_window__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__ingress__order_attempt__init
                      (Martlet__Ingress__OrderAttempt         *message)
 {
@@ -1002,7 +1047,7 @@ const ProtobufCMessageDescriptor martlet__ingress__domain_record__descriptor =
   (ProtobufCMessageInit) martlet__ingress__domain_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_descriptors[8] =
 {
   {
     "directory",
@@ -1076,19 +1121,46 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_settings__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "dns_hook",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressSettings, n_dns_hook),
+    offsetof(Martlet__Ingress__IngressSettings, dns_hook),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "dns_zones",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressSettings, n_dns_zones),
+    offsetof(Martlet__Ingress__IngressSettings, dns_zones),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_settings__field_indices_by_name[] = {
   1,   /* field[1] = contact */
   0,   /* field[0] = directory */
   2,   /* field[2] = directory_ca */
+  6,   /* field[6] = dns_hook */
+  7,   /* field[7] = dns_zones */
   4,   /* field[4] = floating_address */
   3,   /* field[3] = selector */
   5,   /* field[5] = trusted_proxies */
 };
-static const ProtobufCIntRange martlet__ingress__ingress_settings__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__ingress__ingress_settings__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 10, 6 },
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_settings__descriptor =
 {
@@ -1098,10 +1170,10 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_settings__descriptor 
   "Martlet__Ingress__IngressSettings",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressSettings),
-  6,
+  8,
   martlet__ingress__ingress_settings__field_descriptors,
   martlet__ingress__ingress_settings__field_indices_by_name,
-  1,  martlet__ingress__ingress_settings__number_ranges,
+  2,  martlet__ingress__ingress_settings__number_ranges,
   (ProtobufCMessageInit) martlet__ingress__ingress_settings__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1270,6 +1342,70 @@ const ProtobufCMessageDescriptor martlet__ingress__domain_certificate__descripto
   martlet__ingress__domain_certificate__field_indices_by_name,
   1,  martlet__ingress__domain_certificate__number_ranges,
   (ProtobufCMessageInit) martlet__ingress__domain_certificate__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__ingress__renewal_window__field_descriptors[3] =
+{
+  {
+    "certificate",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__RenewalWindow, certificate),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "start",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__RenewalWindow, start),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "end",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Ingress__RenewalWindow, end),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__ingress__renewal_window__field_indices_by_name[] = {
+  0,   /* field[0] = certificate */
+  2,   /* field[2] = end */
+  1,   /* field[1] = start */
+};
+static const ProtobufCIntRange martlet__ingress__renewal_window__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__ingress__renewal_window__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.ingress.RenewalWindow",
+  "RenewalWindow",
+  "Martlet__Ingress__RenewalWindow",
+  "martlet.ingress",
+  sizeof(Martlet__Ingress__RenewalWindow),
+  3,
+  martlet__ingress__renewal_window__field_descriptors,
+  martlet__ingress__renewal_window__field_indices_by_name,
+  1,  martlet__ingress__renewal_window__number_ranges,
+  (ProtobufCMessageInit) martlet__ingress__renewal_window__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__ingress__order_attempt__field_descriptors[2] =

@@ -50,6 +50,7 @@ package struct IngressConfigureVerb: Verb {
             "The CA certificates (PEM) with which the directory's server is verified.",
             valueName: "file"))
     package var acmeCa: String?
+    @OptionGroup package var dns: DNSHookOptions
     @Option(
         help: ArgumentHelp(
             "An unused IPv4 address on the machines' network, which one healthy ingress machine "
@@ -76,6 +77,7 @@ package struct IngressConfigureVerb: Verb {
             let stored = try session.readKey(key, "read the settings of the ingress")
             let old = IngressSettings(stored: stored?.value) ?? IngressSettings()
             settings = changing(old, authorities: authorities)
+            try dns.apply(to: &settings, reset: IngressConfigureVerb.reset)
             isChanged = settings != old
             let write = GuardedWrite(
                 key: key, revision: stored?.modRevision ?? 0, operation: .put(key, settings.encoded)
@@ -158,6 +160,8 @@ package struct IngressConfigureVerb: Verb {
             ("acme-directory", AcmeDirectory(settings).url, ""),
             ("acme-contact", settings.contact, "none"),
             ("acme-ca", authorities.joined(separator: ", "), "the system's"),
+            ("acme-dns-hook", settings.dnsHook.joined(separator: " "), "none"),
+            ("acme-dns-zone", settings.dnsZones.joined(separator: " "), "none"),
             ("floating-address", settings.floatingAddress, "none"),
             ("trusted-proxies", settings.trustedProxies.joined(separator: " "), "none"),
         ]
@@ -168,6 +172,8 @@ package struct IngressConfigureVerb: Verb {
             ("machines", .array(settings.selector.map(JSON.string))),
             ("acme_directory", .string(AcmeDirectory(settings).url)),
             ("acme_contact", text(settings.contact)), ("acme_ca", text(settings.directoryCa)),
+            ("acme_dns_hook", text(settings.dnsHook.joined(separator: " "))),
+            ("acme_dns_zones", .array(settings.dnsZones.map(JSON.string))),
             ("floating_address", text(settings.floatingAddress)),
             ("trusted_proxies", .array(settings.trustedProxies.map(JSON.string))),
         ])

@@ -14,9 +14,11 @@ package struct AcmeDirectory: Equatable, Sendable {
     private static let examples: Set<String> = ["example.com", "example.net", "example.org"]
 
     package let url: String
+    private let allowsWildcards: Bool
 
     package init(_ settings: IngressSettings) {
         url = settings.directory.isEmpty ? AcmeDirectory.letsEncrypt : settings.directory
+        allowsWildcards = !settings.dnsHook.isEmpty
     }
 
     /// Its staging directory counts too.
@@ -35,7 +37,8 @@ package struct AcmeDirectory: Equatable, Sendable {
     package func refusal(of host: String) -> String? {
         if url == AcmeDirectory.off { return "ordering is turned off" }
         if isLetsEncrypt, AcmeDirectory.isLocal(host) { return "no public CA certifies this name" }
-        return host.hasPrefix("*.") ? "a wildcard needs a certificate of your own" : nil
+        guard host.hasPrefix("*."), !allowsWildcards else { return nil }
+        return "a wildcard needs a certificate of your own, or a DNS hook (--acme-dns-hook)"
     }
 
     /// Whether the text can be the setting. It becomes an argument of uacme.

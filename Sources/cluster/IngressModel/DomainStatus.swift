@@ -120,8 +120,10 @@ extension ClusterView {
         if next <= now, let reason = ingress.statuses[orderer]?.orderFailure, !reason.isEmpty {
             return "'\(orderer)' cannot order certificates: \(reason)"
         }
+        let isLate = ingress.renewalWindow(of: host).map { $0.end <= now.nanoseconds } == true
+        let warning = isLate ? "the CA wants it replaced now, and may have revoked it; " : ""
         return ingress.order(of: host).lastFailure(at: now).map {
-            "the order failed, and is repeated at \(next.utcText): \($0)"
+            warning + "the order failed, and is repeated at \(next.utcText): \($0)"
         }
     }
 }

@@ -6,7 +6,8 @@
 /// - `IngressPlanner` derives the domains and the ingress machines from them. The leading scheduler
 ///   runs it.
 /// - `CertificateIndex` chooses each host's certificate, and `AcmeDirectory` says which hosts one can
-///   be ordered for. The extension of `OrderRecord` has the back-off.
+///   be ordered for. The extension of `OrderRecord` has the back-off, and that of `RenewalWindow`
+///   the time of a renewal. `DNSHook` says which hosts are proved by DNS, and how.
 /// - `ClusterView.domainStatuses` says how each domain is doing.
 ///
 /// Invariants:

@@ -27,8 +27,7 @@ extension IngressRecords {
     /// When the host's next order may begin, unless `refusalToOrder` has a reason.
     package func nextOrder(of host: String) -> Instant {
         let order = order(of: host)
-        let current = certificates[host].flatMap { $0.directory == order.directory ? $0 : nil }
-        let due = order.isRequested ? Instant.zero : current?.renewal ?? .zero
+        let due = order.isRequested ? Instant.zero : renewal(of: host) ?? .zero
         return max(due, Instant(nanoseconds: order.nextAttempt))
     }
 }

@@ -9,6 +9,7 @@ package struct IngressRecords: Equatable, Sendable {
     package var settings = IngressSettings()
     package var account: AcmeAccount?
     package var orders: [String: OrderRecord] = [:]
+    package var renewalWindows: [String: RenewalWindow] = [:]
     package var certificates: [String: DomainCertificate] = [:]
     /// The machine that has the floating address.
     package var floatingHolder: String?
@@ -47,6 +48,8 @@ package struct IngressRecords: Equatable, Sendable {
             domains[host] = message()
         } else if let host = name(SystemKeys.certificateOrders) {
             orders[host] = message()
+        } else if let host = name(SystemKeys.renewalWindows) {
+            renewalWindows[host] = message()
         } else if let name = name(SystemKeys.domainCertificates) {
             certificates[name] = message()
         } else if let machine = name(SystemKeys.ingressStatuses) {

@@ -10,12 +10,16 @@ package struct CertificateOrders: Equatable, Sendable {
         case createAccount
         /// Store the record in place of the present one, and order only if that succeeds.
         case order(host: String, OrderRecord)
+        /// Ask the CA when it wants the host's certificate to be renewed, and store the answer.
+        case askForWindow(host: String)
         /// The host is gone, and its certificate has expired. Its attempts no longer count.
         case forget(host: String)
     }
 
     /// When an order began to wait for ingress machines.
     private var waitingSince: Instant?
+    /// When this machine last asked for each host's renewal window.
+    private var asked: [String: Instant] = [:]
 
     package init() {}
 
@@ -25,9 +29,12 @@ package struct CertificateOrders: Equatable, Sendable {
         let waited = waitingSince.take() ?? now
         guard state.head.orderer == state.machine else { return nil }
         guard let host = CertificateOrders.dueHost(records, at: now) else {
-            return CertificateOrders.unusedHost(records, at: now).map { .forget(host: $0) }
+            return upkeep(records, at: now)
         }
         guard let thumbprint = records.account?.thumbprint else { return .createAccount }
+        let order = Action.order(
+            host: host, records.order(of: host).begun(on: state.machine, at: now))
+        guard DNSHook(for: host, records.settings) == nil else { return order }
         // The CA may ask any machine, and a failure counts against the rate limit.
         let online = Set(state.network.machineNames)
         let statuses = state.head.machines.filter(online.contains)
@@ -38,7 +45,32 @@ package struct CertificateOrders: Equatable, Sendable {
             waitingSince = waited
             return nil
         }
-        return .order(host: host, records.order(of: host).begun(on: state.machine, at: now))
+        return order
+    }
+
+    private mutating func upkeep(_ records: IngressRecords, at now: Instant) -> Action? {
+        if let host = CertificateOrders.unusedHost(records, at: now) {
+            asked[host] = nil
+            return .forget(host: host)
+        }
+        guard let host = records.hosts.first(where: { isWindowDue($0, records, at: now) }) else {
+            return nil
+        }
+        asked[host] = now
+        return .askForWindow(host: host)
+    }
+
+    /// A new certificate waits for one interval too, so a CA whose windows have always passed does
+    /// not cause one order after the other.
+    private func isWindowDue(_ host: String, _ records: IngressRecords, at now: Instant) -> Bool {
+        guard let certificate = records.orderedCertificate(of: host),
+            !certificate.hasExpired(at: now)
+        else { return false }
+        let ordered = records.order(of: host).attempts.last(where: \.succeeded)?.time ?? 0
+        let (longest, count) = Limits.windowQueries
+        let interval = min(
+            longest, Instant.Span(nanoseconds: certificate.lifetime.nanoseconds / count))
+        return now.since(max(asked[host] ?? .zero, Instant(nanoseconds: ordered))) >= interval
     }
 
     /// The one that has waited longest, unless the account has used up its orders.

@@ -74,6 +74,7 @@ package struct IngressState: Sendable {
     package var saved: SavedRecords {
         let passing = [
             SystemKeys.ingressStatuses, SystemKeys.certificateOrders, SystemKeys.floatingAddress,
+            SystemKeys.renewalWindows,
         ]
         let own = values.filter { key, _ in !passing.contains { key.starts(with: $0) } }
             .sorted { $0.key.lexicographicallyPrecedes($1.key) }

@@ -7,6 +7,9 @@ enum Limits {
     static let slots = 4
     /// An order waits this long at most for all ingress machines to answer its challenge.
     static let challengeWait = Instant.Span.seconds(30)
+    /// The CA is asked for a renewal window this often, which is what Let's Encrypt's Retry-After
+    /// says, and at least so many times in a certificate's life.
+    static let windowQueries = (interval: Instant.Span.seconds(6 * 3_600), count: UInt64(20))
     /// The characters of a CA's error that are kept.
     static let failureLength = 300
     /// haproxy's buffer holds all headers of a request or a response, with some room for its own.

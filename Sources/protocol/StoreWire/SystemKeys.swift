@@ -65,6 +65,7 @@ package enum SystemKeys {
     package static let ingressSettings = key("network/ingress/settings")
     package static let acmeAccount = key("network/ingress/account")
     package static let certificateOrders = key("network/ingress/orders/")
+    package static let renewalWindows = key("network/ingress/renewals/")
     package static let domainCertificates = key("network/ingress/certificates/")
     package static let floatingAddress = key("network/ingress/floating")
     package static let ingressStatuses = key("network/ingress-status/")

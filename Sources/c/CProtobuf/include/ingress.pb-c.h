@@ -24,6 +24,7 @@ typedef struct Martlet__Ingress__DomainRecord Martlet__Ingress__DomainRecord;
 typedef struct Martlet__Ingress__IngressSettings Martlet__Ingress__IngressSettings;
 typedef struct Martlet__Ingress__AcmeAccount Martlet__Ingress__AcmeAccount;
 typedef struct Martlet__Ingress__DomainCertificate Martlet__Ingress__DomainCertificate;
+typedef struct Martlet__Ingress__RenewalWindow Martlet__Ingress__RenewalWindow;
 typedef struct Martlet__Ingress__OrderAttempt Martlet__Ingress__OrderAttempt;
 typedef struct Martlet__Ingress__OrderRecord Martlet__Ingress__OrderRecord;
 typedef struct Martlet__Ingress__IngressStatus Martlet__Ingress__IngressStatus;
@@ -196,10 +197,20 @@ struct  Martlet__Ingress__IngressSettings
    */
   size_t n_trusted_proxies;
   char **trusted_proxies;
+  /*
+   * A unit, and then the command in it that sets the records of DNS challenges. Empty for none.
+   */
+  size_t n_dns_hook;
+  char **dns_hook;
+  /*
+   * The hosts in these zones use that hook, as all wildcards do. In lower case.
+   */
+  size_t n_dns_zones;
+  char **dns_zones;
 };
 #define MARTLET__INGRESS__INGRESS_SETTINGS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_settings__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Ingress__AcmeAccount
@@ -246,6 +257,25 @@ struct  Martlet__Ingress__DomainCertificate
 #define MARTLET__INGRESS__DOMAIN_CERTIFICATE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__domain_certificate__descriptor) \
     , 0,NULL, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+
+
+/*
+ * When the CA wants a certificate to be renewed (RFC 9773). It has a key of its own, because earlier
+ * releases compare a DomainCertificate and an OrderRecord with their own encoding of it.
+ */
+struct  Martlet__Ingress__RenewalWindow
+{
+  ProtobufCMessage base;
+  /*
+   * The id of the certificate. The window says nothing about any other.
+   */
+  char *certificate;
+  uint64_t start;
+  uint64_t end;
+};
+#define MARTLET__INGRESS__RENEWAL_WINDOW__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__renewal_window__descriptor) \
+    , (char *)protobuf_c_empty_string, 0, 0 }
 
 
 struct  Martlet__Ingress__OrderAttempt
@@ -533,6 +563,25 @@ Martlet__Ingress__DomainCertificate *
 void   martlet__ingress__domain_certificate__free_unpacked
                      (Martlet__Ingress__DomainCertificate *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Ingress__RenewalWindow methods */
+void   martlet__ingress__renewal_window__init
+                     (Martlet__Ingress__RenewalWindow         *message);
+size_t martlet__ingress__renewal_window__get_packed_size
+                     (const Martlet__Ingress__RenewalWindow   *message);
+size_t martlet__ingress__renewal_window__pack
+                     (const Martlet__Ingress__RenewalWindow   *message,
+                      uint8_t             *out);
+size_t martlet__ingress__renewal_window__pack_to_buffer
+                     (const Martlet__Ingress__RenewalWindow   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Ingress__RenewalWindow *
+       martlet__ingress__renewal_window__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__ingress__renewal_window__free_unpacked
+                     (Martlet__Ingress__RenewalWindow *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Ingress__OrderAttempt methods */
 void   martlet__ingress__order_attempt__init
                      (Martlet__Ingress__OrderAttempt         *message);
@@ -638,6 +687,9 @@ typedef void (*Martlet__Ingress__AcmeAccount_Closure)
 typedef void (*Martlet__Ingress__DomainCertificate_Closure)
                  (const Martlet__Ingress__DomainCertificate *message,
                   void *closure_data);
+typedef void (*Martlet__Ingress__RenewalWindow_Closure)
+                 (const Martlet__Ingress__RenewalWindow *message,
+                  void *closure_data);
 typedef void (*Martlet__Ingress__OrderAttempt_Closure)
                  (const Martlet__Ingress__OrderAttempt *message,
                   void *closure_data);
@@ -665,6 +717,7 @@ extern const ProtobufCMessageDescriptor martlet__ingress__domain_record__descrip
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_settings__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__acme_account__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__domain_certificate__descriptor;
+extern const ProtobufCMessageDescriptor martlet__ingress__renewal_window__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__order_attempt__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__order_record__descriptor;
 extern const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor;

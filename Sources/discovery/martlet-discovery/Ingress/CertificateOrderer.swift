@@ -37,10 +37,12 @@ final class CertificateOrderer {
         switch action {
         case .createAccount: createAccount()
         case .order(let host, let record): readAccountKey { self.begin(host, record, $0, records) }
+        case .askForWindow(let host): askForWindow(of: host, records)
         case .forget(let host):
             let writes =
                 ServerCertificate.writes(nil, as: host) + [
-                    (SystemKeys.certificateOrders + host.utf8, nil)
+                    (SystemKeys.certificateOrders + host.utf8, nil),
+                    (SystemKeys.renewalWindows + host.utf8, nil),
                 ]
             commit([isUnchanged(certificateOf: host, records)], writes) { _ in self.isBusy = false }
         }
@@ -86,8 +88,17 @@ final class CertificateOrderer {
             }
             log.info(
                 "ordering a certificate for '\(host)' from \(URLText.redacted(record.directory))")
-            Uacme(on: client.loop, records, accountKey: key).order(host) { [self] in
-                finish(host, record, $0, records)
+            let uacme = Uacme(for: host, on: client.loop, records, accountKey: key)
+            uacme.order { [self] result in
+                guard let challenge = uacme.challenge else {
+                    return finish(host, record, result, records)
+                }
+                challenge.cleanUp(on: client.loop) { [self] failure in
+                    if let failure {
+                        log.warning("cannot remove '\(DNSHook.recordName(of: host))': \(failure)")
+                    }
+                    finish(host, record, result, records)
+                }
             }
         }
     }
@@ -116,6 +127,42 @@ final class CertificateOrderer {
             persist(
                 [CertificateOrderer.has(orderKey, record.encoded)],
                 [(orderKey, record.failed(failure.reason, at: now).encoded)])
+        }
+    }
+
+    // MARK: Renewal windows
+
+    private func askForWindow(of host: String, _ records: IngressRecords) {
+        client.range(RangeRequest(key: SystemKeys.ingressKeys + host.utf8)) { [self] outcome in
+            guard let pem = (try? outcome.get())?.kvs.first?.value,
+                let certificate = try? ServerCertificate(chain: pem, key: pem)
+            else {
+                let failure = Uacme.Failure(reason: "cannot read the certificate from the store")
+                return store(.failure(failure), of: host, records)
+            }
+            guard let identifier = certificate.renewalIdentifier else {
+                return store(.success(nil), of: host, records)
+            }
+            RenewalQuery(on: client.loop, records).run(certificate.record, identifier: identifier) {
+                self.store($0, of: host, records)
+            }
+        }
+    }
+
+    /// Without an answer the last window stays.
+    private func store(_ outcome: RenewalQuery.Outcome, of host: String, _ records: IngressRecords)
+    {
+        switch outcome {
+        case .success(let window?) where window != records.renewalWindows[host]:
+            let times = [window.start, window.end].map { Instant(nanoseconds: $0).utcText }
+            log.info("the CA wants '\(host)' renewed between \(times[0]) and \(times[1])")
+            persist(
+                [isUnchanged(certificateOf: host, records)],
+                [(SystemKeys.renewalWindows + host.utf8, window.encoded)])
+        case .success: isBusy = false
+        case .failure(let failure):
+            log.warning("cannot ask the CA when to renew '\(host)': \(failure.reason)")
+            isBusy = false
         }
     }
 

@@ -19,9 +19,14 @@ struct Uacme {
     private let loop: Loop
     private let records: IngressRecords
     private let accountKey: [UInt8]
+    private let host: String
+    /// Nil if the host is proved by HTTP.
+    let challenge: DNSChallenge?
 
     private static let program = "/usr/bin/uacme"
-    private static let folder = "/run/martlet-ingress"
+    static let folder = "/run/martlet-ingress"
+    /// This drops the capabilities that the daemon has for the floating address.
+    static let sandbox = ["setpriv", "--ambient-caps=-all", "--inh-caps=-all"]
     private static let caFile = folder + "/directory-ca.pem"
     /// Not in `folder`, because /run may not allow programs.
     private static let hookFile = IngressHost.stateFolder + "/acme-hook"
@@ -30,11 +35,12 @@ struct Uacme {
 
     static var isInstalled: Bool { FileStamp(of: program) != nil }
 
-    init(on loop: Loop, _ records: IngressRecords, accountKey: [UInt8]) {
-        (self.loop, self.records, self.accountKey) = (loop, records, accountKey)
+    init(for host: String, on loop: Loop, _ records: IngressRecords, accountKey: [UInt8]) {
+        (self.host, self.loop, self.records, self.accountKey) = (host, loop, records, accountKey)
+        challenge = DNSHook(for: host, records.settings).map { DNSChallenge($0, for: host) }
     }
 
-    func order(_ host: String, then: @escaping (Result<ServerCertificate, Failure>) -> Void) {
+    func order(then: @escaping (Result<ServerCertificate, Failure>) -> Void) {
         let (directory, contact) = (records.directory.url, records.settings.contact)
         guard ServiceDomain(host: host) != nil, AcmeDirectory.isValid(directory),
             contact.isEmpty || AcmeDirectory.isContact(contact)
@@ -48,8 +54,8 @@ struct Uacme {
         run(["new"] + email, until: deadline) { registration in
             let issue = {
                 run(["--hook", Uacme.hookFile, "issue", host], until: deadline) { result in
-                    let certificate = Uacme.read(host, after: result, registration)
-                    Uacme.clean(host)
+                    let certificate = read(after: result, registration)
+                    clean()
                     then(certificate)
                 }
             }
@@ -61,13 +67,14 @@ struct Uacme {
     }
 
     private func prepare() throws(FileError) {
+        try challenge?.prepare()
         try SmallFile.makeFolder(Uacme.folder + "/private", mode: 0o700)
         try SmallFile.replace(Uacme.folder + "/private/key.pem", accountKey, mode: 0o600)
         try SmallFile.replace(Uacme.caFile, Array(records.settings.directoryCa.utf8))
-        try SmallFile.replace(Uacme.hookFile, Array(Uacme.hook.utf8), mode: 0o700)
+        let script = challenge == nil ? Uacme.hook : DNSChallenge.script
+        try SmallFile.replace(Uacme.hookFile, Array(script.utf8), mode: 0o700)
     }
 
-    /// setpriv drops the capabilities that this daemon has for the floating address.
     private func run(
         _ words: [String], until deadline: Instant, then: @escaping (Subprocess) -> Void
     ) {
@@ -75,7 +82,7 @@ struct Uacme {
         let options = [
             "--yes", "--type", "EC", "--confdir", Uacme.folder, "--acme-url", records.directory.url,
         ]
-        let sandbox = ["setpriv", "--ambient-caps=-all", "--inh-caps=-all", "env"]
+        let sandbox = Uacme.sandbox + ["env"] + (challenge.map { [$0.variable] } ?? [])
         // The proxy's password must not be an argument, which every user could see.
         let exporting = ["sh", "-c", #"while read -r v; do export "$v"; done; exec "$@""#, "sh"]
         let variables = ProxySettings.current.variables.map { $0 + "\n" }.joined()
@@ -85,9 +92,10 @@ struct Uacme {
             timeout: max(deadline.since(loop.now), .seconds(1)), on: loop, then: then)
     }
 
-    private static func read(_ host: String, after result: Subprocess, _ registration: Subprocess)
+    private func read(after result: Subprocess, _ registration: Subprocess)
         -> Result<ServerCertificate, Failure>
     {
+        if let reason = challenge?.failure { return .failure(Failure(reason: reason)) }
         guard !result.hasTimedOut else { return .failure(Failure(reason: "the CA took too long")) }
         guard result.status == 0 else {
             let isUnregistered = result.errors.contains("no account") && registration.status != 0
@@ -98,8 +106,8 @@ struct Uacme {
         do {
             let limit = ServerCertificate.limit.bytes
             let certificate = try ServerCertificate(
-                chain: try SmallFile.read("\(folder)/\(host)/cert.pem", limit: limit),
-                key: try SmallFile.read("\(folder)/private/\(host)/key.pem", limit: limit))
+                chain: try SmallFile.read("\(Uacme.folder)/\(name)/cert.pem", limit: limit),
+                key: try SmallFile.read("\(Uacme.folder)/private/\(name)/key.pem", limit: limit))
             guard !certificate.record.names.contains(host) else { return .success(certificate) }
             return .failure(Failure(reason: "the CA's certificate is for another name"))
         } catch {
@@ -107,9 +115,12 @@ struct Uacme {
         }
     }
 
-    private static func clean(_ host: String) {
-        try? SmallFile.remove("\(folder)/private/key.pem")
-        for path in ["\(folder)/private/\(host)", "\(folder)/\(host)"] {
+    /// uacme names a wildcard's folders without the star.
+    private var name: Substring { host.trimmingPrefix("*.") }
+
+    private func clean() {
+        try? SmallFile.remove("\(Uacme.folder)/private/key.pem")
+        for path in ["\(Uacme.folder)/private/\(name)", "\(Uacme.folder)/\(name)"] {
             try? SmallFile.removeFolder(path)
         }
     }

@@ -337,6 +337,10 @@ package struct IngressSettings: WireMessage {
     /// Addresses and ranges such as "10.0.0.0/8", whose forwarding headers and PROXY protocol
     /// count.
     package var trustedProxies: [String]
+    /// A unit, and then the command in it that sets the records of DNS challenges. Empty for none.
+    package var dnsHook: [String]
+    /// The hosts in these zones use that hook, as all wildcards do. In lower case.
+    package var dnsZones: [String]
 
     package init() { self.init(directory: "") }
 
@@ -346,7 +350,9 @@ package struct IngressSettings: WireMessage {
         directoryCa: String = "",
         selector: [String] = [],
         floatingAddress: String = "",
-        trustedProxies: [String] = []
+        trustedProxies: [String] = [],
+        dnsHook: [String] = [],
+        dnsZones: [String] = []
     ) {
         self.directory = directory
         self.contact = contact
@@ -354,6 +360,8 @@ package struct IngressSettings: WireMessage {
         self.selector = selector
         self.floatingAddress = floatingAddress
         self.trustedProxies = trustedProxies
+        self.dnsHook = dnsHook
+        self.dnsZones = dnsZones
     }
 }
 
@@ -381,6 +389,8 @@ extension IngressSettings: @unsafe Packed {
         selector = unsafe Array(unpacking: raw.selector, raw.n_selector)
         floatingAddress = unsafe String(unpacking: raw.floating_address)
         trustedProxies = unsafe Array(unpacking: raw.trusted_proxies, raw.n_trusted_proxies)
+        dnsHook = unsafe Array(unpacking: raw.dns_hook, raw.n_dns_hook)
+        dnsZones = unsafe Array(unpacking: raw.dns_zones, raw.n_dns_zones)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressSettings, _ arena: MessageArena) {
@@ -392,6 +402,10 @@ extension IngressSettings: @unsafe Packed {
         unsafe raw.floating_address = arena.copy(floatingAddress)
         unsafe raw.n_trusted_proxies = trustedProxies.count
         unsafe raw.trusted_proxies = arena.copy(trustedProxies)
+        unsafe raw.n_dns_hook = dnsHook.count
+        unsafe raw.dns_hook = arena.copy(dnsHook)
+        unsafe raw.n_dns_zones = dnsZones.count
+        unsafe raw.dns_zones = arena.copy(dnsZones)
     }
 }
 
@@ -506,6 +520,54 @@ extension DomainCertificate: @unsafe Packed {
         unsafe raw.not_after = notAfter
         unsafe raw.issuer = arena.copy(issuer)
         unsafe raw.directory = arena.copy(directory)
+    }
+}
+
+/// When the CA wants a certificate to be renewed (RFC 9773). It has a key of its own, because
+/// earlier
+/// releases compare a DomainCertificate and an OrderRecord with their own encoding of it.
+package struct RenewalWindow: WireMessage {
+    /// The id of the certificate. The window says nothing about any other.
+    package var certificate: String
+    package var start: UInt64
+    package var end: UInt64
+
+    package init() { self.init(certificate: "") }
+
+    package init(certificate: String = "", start: UInt64 = 0, end: UInt64 = 0) {
+        self.certificate = certificate
+        self.start = start
+        self.end = end
+    }
+}
+
+extension RenewalWindow {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RenewalWindow: @unsafe Packed {
+    package static var name: StaticString { "RenewalWindow" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Ingress__RenewalWindow>) {
+        unsafe martlet__ingress__renewal_window__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Ingress__RenewalWindow) {
+        self.init()
+        certificate = unsafe String(unpacking: raw.certificate)
+        start = unsafe raw.start
+        end = unsafe raw.end
+    }
+
+    package func pack(into raw: inout Martlet__Ingress__RenewalWindow, _ arena: MessageArena) {
+        unsafe raw.certificate = arena.copy(certificate)
+        unsafe raw.start = start
+        unsafe raw.end = end
     }
 }
 
