@@ -17,7 +17,7 @@ import re
 from harness import ROOT
 
 # "The manual's commands" in docs/development/testing.md names the test of each.
-PLACES = ("m1", "m2", "m3", "w1", "m4", "admin", "all", "host", "up", "cluster", "debian", "docker", "patched")
+PLACES = ("m1", "m2", "m3", "w1", "m4", "admin", "all", "host", "up", "cluster", "debian", "docker", "patched", "dns")
 # What differs from one run to the next: IDs, months, amounts with their units, placements and elections.
 VARYING = [
     (r"\b[0-9a-f]{7,}\b", "0"),

@@ -178,7 +178,7 @@ def test_ingress():
     key, start, certificate = own.partition("-----BEGIN CERTIFICATE-----")
     (PROJECT / "privkey.pem").write_text(key)
     (PROJECT / "fullchain.pem").write_text(start + certificate)
-    step("ingress", "certificate")
+    step("certificates", "certificate")
     until("it is served", lambda: not acme.curl("https://www.example.org/", ca=PROJECT / "fullchain.pem").returncode)
     martlet("ingress", "certificate", "remove", "*.example.org", "--yes")
     until("the CA's certificate is back", lambda: site("/"))
