@@ -184,6 +184,29 @@ def test_ingress():
     until("the CA's certificate is back", lambda: site("/"))
 
 
+def test_options_ports_and_balancers():
+    files = os.environ["COMPOSE_FILE"]
+    (PROJECT / "staff.txt").write_text("me:opensesame\n")
+    add_to_project("ingress", "options.yaml")
+    block = pending.take("ingress", "ports.yaml")
+    (PROJECT / "cache-port.yaml").write_text(block.text.replace("192.0.2.", REAL_NAMES["192.0.2."]))
+    os.environ["COMPOSE_FILE"] += f":{PROJECT / 'cache-port.yaml'}"
+    up()
+    assert site("/", "--write-out", "%{redirect_url}", host="www.example.org") == "https://shop.example.org/"
+    logins = [], ["--user", "me:opensesame"]
+    assert [site("/admin", "--write-out", "%{http_code}", *login) for login in logins] == ["401", "404"]
+    ping = "exec 3<>/dev/tcp/10.99.0.1/6380; echo PING >&3; head -1 <&3"
+    assert rig("outside", "bash", "-c", ping).stdout.strip() == "+PONG"
+    step("load-balancers", "trust")
+    os.environ["COMPOSE_FILE"] = files
+    add_to_project("load-balancers", "external.yaml")
+    up()
+    assert "Welcome to" in acme.curl("http://shop.example.org/", "10.99.0.2").stdout
+    os.environ["COMPOSE_FILE"] = files
+    martlet("ingress", "configure", "--trusted-proxies", "default")
+    up()
+
+
 def test_data_and_health():
     add_to_project("data", "volume.yaml")
     if home(VOLUME) == "n3":

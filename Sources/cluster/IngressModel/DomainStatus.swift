@@ -1,6 +1,6 @@
 package import Base
 package import ClusterModel
-internal import NetworkModel
+package import NetworkModel
 internal import ServiceRegistration
 package import Wire
 
@@ -76,16 +76,6 @@ extension ClusterView {
         (network.ingress?.machines ?? []).filter { machines[$0] != nil }
     }
 
-    /// Why an ingress machine that is online does not serve a domain or a port, by its name.
-    package var domainFailures: [String: String] {
-        let all = ingressMachines.flatMap { name in
-            (ingress.statuses[name]?.domainFailures ?? []).map {
-                ($0.domain, "'\(name)' cannot serve it: \($0.reason)")
-            }
-        }
-        return Dictionary(all) { first, _ in first }
-    }
-
     /// What the store has for the host, whether or not the machines have it yet.
     package func certificateState(of host: String, _ index: CertificateIndex, at now: Instant)
         -> DomainStatus.Certificate
@@ -138,7 +128,7 @@ private struct ServedState {
     private let failures: [String: String]
 
     init(_ view: ClusterView) {
-        (self.view, failures) = (view, view.domainFailures)
+        (self.view, failures) = (view, view.ingress.domainFailures(on: view.ingressMachines))
         statuses = view.ingressMachines.map { ($0, view.ingress.statuses[$0] ?? IngressStatus()) }
         for (_, status) in statuses where status.failure.isEmpty {
             for id in Set(status.certificates) { holders[id, default: 0] += 1 }
@@ -179,6 +169,18 @@ private struct ServedState {
     func has(_ certificate: DomainCertificate) -> Bool {
         let serving = statuses.count { $0.status.failure.isEmpty }
         return holders[certificate.id, default: 0] >= serving
+    }
+}
+
+extension IngressRecords {
+    /// Why one of these machines does not serve a domain or a port, by its name.
+    package func domainFailures(on machines: [String]) -> [String: String] {
+        let all = machines.flatMap { name in
+            (statuses[name]?.domainFailures ?? []).map {
+                ($0.domain, "'\(name)' cannot serve it: \($0.reason)")
+            }
+        }
+        return Dictionary(all) { first, _ in first }
     }
 }
 

@@ -15,7 +15,7 @@ extension ClusterView {
         let ofCluster = [noIngressMachine, floatingAddress].compactMap {
             $0?.excused(if: !reboots.machines.isEmpty)
         }
-        return ofMachines + ofCluster + refusedDomains + unservedDomains
+        return ofMachines + ofCluster + refusedDomains + ingress.unserved(on: ingressMachines)
             + ingress.hosts.compactMap { certificate(ofHost: $0, index, at: now) }
     }
 
@@ -74,18 +74,6 @@ extension ClusterView {
         }
     }
 
-    private var unservedDomains: [Finding] {
-        domainFailures.compactMap { name, reason in
-            let host = ingress.domains[name] == nil ? String(name.prefix { $0 != "/" }) : name
-            guard ingress.domains[host] != nil else { return nil }
-            let problem = Problem(
-                "domain-unserved/\(name)", .domainUnserved, .error, .init(.domain, host),
-                "is not served\(name == host ? "" : " at \(name)"): \(reason)",
-                run: "martlet ingress list")
-            return Finding(problem, after: Limits.reaction)
-        }
-    }
-
     private func certificate(ofHost host: String, _ index: CertificateIndex, at now: Instant)
         -> Finding?
     {
@@ -116,6 +104,20 @@ extension ClusterView {
                 "has a certificate that expires at \(certificate.end.utcText); "
                 + (reason ?? "its renewal is overdue")
             return Finding(problem(.certificateExpiring, severity, cause))
+        }
+    }
+}
+
+extension IngressRecords {
+    fileprivate func unserved(on machines: [String]) -> [Finding] {
+        domainFailures(on: machines).compactMap { name, reason in
+            let host = domains[name] == nil ? String(name.prefix { $0 != "/" }) : name
+            guard domains[host] != nil else { return nil }
+            let problem = Problem(
+                "domain-unserved/\(name)", .domainUnserved, .error, .init(.domain, host),
+                "is not served\(name == host ? "" : " at \(name)"): \(reason)",
+                run: "martlet ingress list")
+            return Finding(problem, after: Limits.reaction)
         }
     }
 }

@@ -19,7 +19,7 @@ final class PasswordSecrets {
 
     private static let file = IngressHost.stateFolder + "/passwords"
     /// A worker gets the right to read a secret moments after the plan names it.
-    private static let patience = Instant.Span.seconds(20)
+    private static let readTimeout = Instant.Span.seconds(20)
 
     init(_ client: Client) {
         self.client = client
@@ -41,7 +41,7 @@ final class PasswordSecrets {
             replicas[name] = (replica, client.loop.now)
         }
         for (name, entry) in replicas
-        where all[name] == nil && client.loop.now.since(entry.since) > PasswordSecrets.patience {
+        where all[name] == nil && client.loop.now.since(entry.since) > PasswordSecrets.readTimeout {
             all[name] = .unusable("cannot be read from the store")
         }
     }
