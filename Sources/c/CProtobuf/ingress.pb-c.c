@@ -1575,7 +1575,7 @@ const ProtobufCMessageDescriptor martlet__ingress__order_record__descriptor =
   (ProtobufCMessageInit) martlet__ingress__order_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_descriptors[9] =
+static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_descriptors[10] =
 {
   {
     "is_serving",
@@ -1685,10 +1685,23 @@ static const ProtobufCFieldDescriptor martlet__ingress__ingress_status__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "failing",
+    20,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Ingress__IngressStatus, n_failing),
+    offsetof(Martlet__Ingress__IngressStatus, failing),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__ingress__ingress_status__field_indices_by_name[] = {
   4,   /* field[4] = certificates */
   8,   /* field[8] = domain_failures */
+  9,   /* field[9] = failing */
   2,   /* field[2] = failure */
   7,   /* field[7] = floating_failure */
   1,   /* field[1] = generation */
@@ -1697,10 +1710,11 @@ static const unsigned martlet__ingress__ingress_status__field_indices_by_name[] 
   3,   /* field[3] = thumbprint */
   5,   /* field[5] = unavailable */
 };
-static const ProtobufCIntRange martlet__ingress__ingress_status__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__ingress__ingress_status__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 20, 9 },
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor =
 {
@@ -1710,10 +1724,10 @@ const ProtobufCMessageDescriptor martlet__ingress__ingress_status__descriptor =
   "Martlet__Ingress__IngressStatus",
   "martlet.ingress",
   sizeof(Martlet__Ingress__IngressStatus),
-  9,
+  10,
   martlet__ingress__ingress_status__field_descriptors,
   martlet__ingress__ingress_status__field_indices_by_name,
-  1,  martlet__ingress__ingress_status__number_ranges,
+  2,  martlet__ingress__ingress_status__number_ranges,
   (ProtobufCMessageInit) martlet__ingress__ingress_status__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

@@ -97,6 +97,51 @@ void   martlet__machine__journal_request__free_unpacked
   assert(message->base.descriptor == &martlet__machine__journal_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__machine__request_query__init
+                     (Martlet__Machine__RequestQuery         *message)
+{
+  static const Martlet__Machine__RequestQuery init_value = MARTLET__MACHINE__REQUEST_QUERY__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__request_query__get_packed_size
+                     (const Martlet__Machine__RequestQuery *message)
+{
+  assert(message->base.descriptor == &martlet__machine__request_query__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__request_query__pack
+                     (const Martlet__Machine__RequestQuery *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__request_query__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__request_query__pack_to_buffer
+                     (const Martlet__Machine__RequestQuery *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__request_query__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__RequestQuery *
+       martlet__machine__request_query__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__RequestQuery *)
+     protobuf_c_message_unpack (&martlet__machine__request_query__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__request_query__free_unpacked
+                     (Martlet__Machine__RequestQuery *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__request_query__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__machine__journal_entry__init
                      (Martlet__Machine__JournalEntry         *message)
 {
@@ -592,6 +637,141 @@ void   martlet__machine__machine_usage__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_usage__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__machine__request_counts__init
+                     (Martlet__Machine__RequestCounts         *message)
+{
+  static const Martlet__Machine__RequestCounts init_value = MARTLET__MACHINE__REQUEST_COUNTS__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__request_counts__get_packed_size
+                     (const Martlet__Machine__RequestCounts *message)
+{
+  assert(message->base.descriptor == &martlet__machine__request_counts__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__request_counts__pack
+                     (const Martlet__Machine__RequestCounts *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__request_counts__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__request_counts__pack_to_buffer
+                     (const Martlet__Machine__RequestCounts *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__request_counts__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__RequestCounts *
+       martlet__machine__request_counts__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__RequestCounts *)
+     protobuf_c_message_unpack (&martlet__machine__request_counts__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__request_counts__free_unpacked
+                     (Martlet__Machine__RequestCounts *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__request_counts__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__domain_traffic__init
+                     (Martlet__Machine__DomainTraffic         *message)
+{
+  static const Martlet__Machine__DomainTraffic init_value = MARTLET__MACHINE__DOMAIN_TRAFFIC__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__domain_traffic__get_packed_size
+                     (const Martlet__Machine__DomainTraffic *message)
+{
+  assert(message->base.descriptor == &martlet__machine__domain_traffic__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__domain_traffic__pack
+                     (const Martlet__Machine__DomainTraffic *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__domain_traffic__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__domain_traffic__pack_to_buffer
+                     (const Martlet__Machine__DomainTraffic *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__domain_traffic__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__DomainTraffic *
+       martlet__machine__domain_traffic__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__DomainTraffic *)
+     protobuf_c_message_unpack (&martlet__machine__domain_traffic__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__domain_traffic__free_unpacked
+                     (Martlet__Machine__DomainTraffic *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__domain_traffic__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__machine__machine_traffic__init
+                     (Martlet__Machine__MachineTraffic         *message)
+{
+  static const Martlet__Machine__MachineTraffic init_value = MARTLET__MACHINE__MACHINE_TRAFFIC__INIT;
+  *message = init_value;
+}
+size_t martlet__machine__machine_traffic__get_packed_size
+                     (const Martlet__Machine__MachineTraffic *message)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_traffic__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__machine__machine_traffic__pack
+                     (const Martlet__Machine__MachineTraffic *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_traffic__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__machine__machine_traffic__pack_to_buffer
+                     (const Martlet__Machine__MachineTraffic *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__machine__machine_traffic__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Machine__MachineTraffic *
+       martlet__machine__machine_traffic__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Machine__MachineTraffic *)
+     protobuf_c_message_unpack (&martlet__machine__machine_traffic__descriptor,
+                                allocator, len, data);
+}
+void   martlet__machine__machine_traffic__free_unpacked
+                     (Martlet__Machine__MachineTraffic *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__machine__machine_traffic__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__machine__machine_status_response__init
                      (Martlet__Machine__MachineStatusResponse         *message)
 {
@@ -1075,7 +1255,7 @@ const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
   (ProtobufCMessageInit) martlet__machine__call_ticket__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__journal_request__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__machine__journal_request__field_descriptors[6] =
 {
   {
     "services",
@@ -1137,10 +1317,23 @@ static const ProtobufCFieldDescriptor martlet__machine__journal_request__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "requests",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__JournalRequest, requests),
+    &martlet__machine__request_query__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__journal_request__field_indices_by_name[] = {
   4,   /* field[4] = after_cursor */
   2,   /* field[2] = pattern */
+  5,   /* field[5] = requests */
   0,   /* field[0] = services */
   1,   /* field[1] = until_us */
   3,   /* field[3] = with_system */
@@ -1148,7 +1341,7 @@ static const unsigned martlet__machine__journal_request__field_indices_by_name[]
 static const ProtobufCIntRange martlet__machine__journal_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__machine__journal_request__descriptor =
 {
@@ -1158,11 +1351,49 @@ const ProtobufCMessageDescriptor martlet__machine__journal_request__descriptor =
   "Martlet__Machine__JournalRequest",
   "martlet.machine",
   sizeof(Martlet__Machine__JournalRequest),
-  5,
+  6,
   martlet__machine__journal_request__field_descriptors,
   martlet__machine__journal_request__field_indices_by_name,
   1,  martlet__machine__journal_request__number_ranges,
   (ProtobufCMessageInit) martlet__machine__journal_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__request_query__field_descriptors[1] =
+{
+  {
+    "domain",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__RequestQuery, domain),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__request_query__field_indices_by_name[] = {
+  0,   /* field[0] = domain */
+};
+static const ProtobufCIntRange martlet__machine__request_query__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__machine__request_query__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.RequestQuery",
+  "RequestQuery",
+  "Martlet__Machine__RequestQuery",
+  "martlet.machine",
+  sizeof(Martlet__Machine__RequestQuery),
+  1,
+  martlet__machine__request_query__field_descriptors,
+  martlet__machine__request_query__field_indices_by_name,
+  1,  martlet__machine__request_query__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__request_query__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__machine__journal_entry__field_descriptors[8] =
@@ -1644,7 +1875,7 @@ const ProtobufCMessageDescriptor martlet__machine__machine_status_request__descr
   (ProtobufCMessageInit) martlet__machine__machine_status_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__usage_request__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__machine__usage_request__field_descriptors[4] =
 {
   {
     "prefix",
@@ -1682,16 +1913,29 @@ static const ProtobufCFieldDescriptor martlet__machine__usage_request__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "with_domains",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__UsageRequest, with_domains),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__usage_request__field_indices_by_name[] = {
   1,   /* field[1] = minutes */
   0,   /* field[0] = prefix */
   2,   /* field[2] = step_minutes */
+  3,   /* field[3] = with_domains */
 };
 static const ProtobufCIntRange martlet__machine__usage_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__machine__usage_request__descriptor =
 {
@@ -1701,7 +1945,7 @@ const ProtobufCMessageDescriptor martlet__machine__usage_request__descriptor =
   "Martlet__Machine__UsageRequest",
   "martlet.machine",
   sizeof(Martlet__Machine__UsageRequest),
-  3,
+  4,
   martlet__machine__usage_request__field_descriptors,
   martlet__machine__usage_request__field_indices_by_name,
   1,  martlet__machine__usage_request__number_ranges,
@@ -1837,7 +2081,7 @@ const ProtobufCMessageDescriptor martlet__machine__unit_usage__descriptor =
   (ProtobufCMessageInit) martlet__machine__unit_usage__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__machine_usage__field_descriptors[1] =
+static const ProtobufCFieldDescriptor martlet__machine__machine_usage__field_descriptors[2] =
 {
   {
     "units",
@@ -1851,14 +2095,27 @@ static const ProtobufCFieldDescriptor martlet__machine__machine_usage__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "domains",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Machine__MachineUsage, n_domains),
+    offsetof(Martlet__Machine__MachineUsage, domains),
+    &martlet__machine__domain_traffic__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__machine_usage__field_indices_by_name[] = {
+  1,   /* field[1] = domains */
   0,   /* field[0] = units */
 };
 static const ProtobufCIntRange martlet__machine__machine_usage__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 1 }
+  { 0, 2 }
 };
 const ProtobufCMessageDescriptor martlet__machine__machine_usage__descriptor =
 {
@@ -1868,11 +2125,216 @@ const ProtobufCMessageDescriptor martlet__machine__machine_usage__descriptor =
   "Martlet__Machine__MachineUsage",
   "martlet.machine",
   sizeof(Martlet__Machine__MachineUsage),
-  1,
+  2,
   martlet__machine__machine_usage__field_descriptors,
   martlet__machine__machine_usage__field_indices_by_name,
   1,  martlet__machine__machine_usage__number_ranges,
   (ProtobufCMessageInit) martlet__machine__machine_usage__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__request_counts__field_descriptors[3] =
+{
+  {
+    "statuses",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Machine__RequestCounts, n_statuses),
+    offsetof(Martlet__Machine__RequestCounts, statuses),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "latencies",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Machine__RequestCounts, n_latencies),
+    offsetof(Martlet__Machine__RequestCounts, latencies),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "latency_sum_ms",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__RequestCounts, latency_sum_ms),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__request_counts__field_indices_by_name[] = {
+  1,   /* field[1] = latencies */
+  2,   /* field[2] = latency_sum_ms */
+  0,   /* field[0] = statuses */
+};
+static const ProtobufCIntRange martlet__machine__request_counts__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__machine__request_counts__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.RequestCounts",
+  "RequestCounts",
+  "Martlet__Machine__RequestCounts",
+  "martlet.machine",
+  sizeof(Martlet__Machine__RequestCounts),
+  3,
+  martlet__machine__request_counts__field_descriptors,
+  martlet__machine__request_counts__field_indices_by_name,
+  1,  martlet__machine__request_counts__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__request_counts__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__domain_traffic__field_descriptors[4] =
+{
+  {
+    "domain",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DomainTraffic, domain),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "namespace",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DomainTraffic, namespace_),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "total",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DomainTraffic, total),
+    &martlet__machine__request_counts__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recent",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__DomainTraffic, recent),
+    &martlet__machine__request_counts__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__domain_traffic__field_indices_by_name[] = {
+  0,   /* field[0] = domain */
+  1,   /* field[1] = namespace */
+  3,   /* field[3] = recent */
+  2,   /* field[2] = total */
+};
+static const ProtobufCIntRange martlet__machine__domain_traffic__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__machine__domain_traffic__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.DomainTraffic",
+  "DomainTraffic",
+  "Martlet__Machine__DomainTraffic",
+  "martlet.machine",
+  sizeof(Martlet__Machine__DomainTraffic),
+  4,
+  martlet__machine__domain_traffic__field_descriptors,
+  martlet__machine__domain_traffic__field_indices_by_name,
+  1,  martlet__machine__domain_traffic__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__domain_traffic__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__machine__machine_traffic__field_descriptors[3] =
+{
+  {
+    "domains",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Machine__MachineTraffic, n_domains),
+    offsetof(Martlet__Machine__MachineTraffic, domains),
+    &martlet__machine__domain_traffic__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "dropped_lines",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineTraffic, dropped_lines),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "time_us",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_UINT64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineTraffic, time_us),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__machine__machine_traffic__field_indices_by_name[] = {
+  0,   /* field[0] = domains */
+  1,   /* field[1] = dropped_lines */
+  2,   /* field[2] = time_us */
+};
+static const ProtobufCIntRange martlet__machine__machine_traffic__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__machine__machine_traffic__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.machine.MachineTraffic",
+  "MachineTraffic",
+  "Martlet__Machine__MachineTraffic",
+  "martlet.machine",
+  sizeof(Martlet__Machine__MachineTraffic),
+  3,
+  martlet__machine__machine_traffic__field_descriptors,
+  martlet__machine__machine_traffic__field_indices_by_name,
+  1,  martlet__machine__machine_traffic__number_ranges,
+  (ProtobufCMessageInit) martlet__machine__machine_traffic__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__machine__machine_status_response__field_descriptors[10] =

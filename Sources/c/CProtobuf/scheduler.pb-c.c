@@ -1782,7 +1782,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[24] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[25] =
 {
   {
     "id",
@@ -2072,6 +2072,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "logs_requests",
+    60,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, logs_requests),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -2090,6 +2102,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   16,   /* field[16] = ledger */
   8,   /* field[8] = listen */
   7,   /* field[7] = load */
+  24,   /* field[24] = logs_requests */
   5,   /* field[5] = memory */
   14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
@@ -2099,7 +2112,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   20,   /* field[20] = takes_service_calls */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[6 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[7 + 1] =
 {
   { 1, 0 },
   { 17, 13 },
@@ -2107,7 +2120,8 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 25, 16 },
   { 30, 17 },
   { 50, 22 },
-  { 0, 24 }
+  { 60, 24 },
+  { 0, 25 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -2117,10 +2131,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  24,
+  25,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  6,  martlet__scheduler__machine_record__number_ranges,
+  7,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };

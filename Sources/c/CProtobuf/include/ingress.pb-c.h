@@ -369,10 +369,15 @@ struct  Martlet__Ingress__IngressStatus
    */
   size_t n_domain_failures;
   Martlet__Ingress__DomainFailure **domain_failures;
+  /*
+   * Each "HOST/PATH" whose instances mostly answer its requests with 5xx, or not at all; sorted.
+   */
+  size_t n_failing;
+  char **failing;
 };
 #define MARTLET__INGRESS__INGRESS_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__ingress__ingress_status__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL }
+    , 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Ingress__DomainFailure

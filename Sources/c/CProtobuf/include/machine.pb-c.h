@@ -17,6 +17,7 @@ PROTOBUF_C__BEGIN_DECLS
 
 typedef struct Martlet__Machine__CallTicket Martlet__Machine__CallTicket;
 typedef struct Martlet__Machine__JournalRequest Martlet__Machine__JournalRequest;
+typedef struct Martlet__Machine__RequestQuery Martlet__Machine__RequestQuery;
 typedef struct Martlet__Machine__JournalEntry Martlet__Machine__JournalEntry;
 typedef struct Martlet__Machine__Window Martlet__Machine__Window;
 typedef struct Martlet__Machine__MachineCallRequest Martlet__Machine__MachineCallRequest;
@@ -28,6 +29,9 @@ typedef struct Martlet__Machine__MachineStatusRequest Martlet__Machine__MachineS
 typedef struct Martlet__Machine__UsageRequest Martlet__Machine__UsageRequest;
 typedef struct Martlet__Machine__UnitUsage Martlet__Machine__UnitUsage;
 typedef struct Martlet__Machine__MachineUsage Martlet__Machine__MachineUsage;
+typedef struct Martlet__Machine__RequestCounts Martlet__Machine__RequestCounts;
+typedef struct Martlet__Machine__DomainTraffic Martlet__Machine__DomainTraffic;
+typedef struct Martlet__Machine__MachineTraffic Martlet__Machine__MachineTraffic;
 typedef struct Martlet__Machine__MachineStatusResponse Martlet__Machine__MachineStatusResponse;
 typedef struct Martlet__Machine__MachineReachRequest Martlet__Machine__MachineReachRequest;
 typedef struct Martlet__Machine__MachineReachResponse Martlet__Machine__MachineReachResponse;
@@ -139,10 +143,28 @@ struct  Martlet__Machine__JournalRequest
    * For a call that follows: begin after this JournalEntry.cursor, in place of the past lines.
    */
   char *after_cursor;
+  /*
+   * The access log of the ingress, in place of the journal. A namespace's ticket opens the requests
+   * for its domains, and that of "martlet-haproxy.service" opens all. `lines` counts for all together.
+   */
+  Martlet__Machine__RequestQuery *requests;
 };
 #define MARTLET__MACHINE__JOURNAL_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__journal_request__descriptor) \
-    , 0,NULL, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+    , 0,NULL, 0, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, NULL }
+
+
+struct  Martlet__Machine__RequestQuery
+{
+  ProtobufCMessage base;
+  /*
+   * "HOST" or "HOST/PATH"; empty for all.
+   */
+  char *domain;
+};
+#define MARTLET__MACHINE__REQUEST_QUERY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__request_query__descriptor) \
+    , (char *)protobuf_c_empty_string }
 
 
 /*
@@ -302,10 +324,14 @@ struct  Martlet__Machine__UsageRequest
    */
   uint32_t minutes;
   uint32_t step_minutes;
+  /*
+   * Also the recent requests for the domains of the namespace that `prefix` is, with its colon.
+   */
+  protobuf_c_boolean with_domains;
 };
 #define MARTLET__MACHINE__USAGE_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__usage_request__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, 0, 0 }
 
 
 /*
@@ -350,10 +376,77 @@ struct  Martlet__Machine__MachineUsage
   ProtobufCMessage base;
   size_t n_units;
   Martlet__Machine__UnitUsage **units;
+  size_t n_domains;
+  Martlet__Machine__DomainTraffic **domains;
 };
 #define MARTLET__MACHINE__MACHINE_USAGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_usage__descriptor) \
-    , 0,NULL }
+    , 0,NULL, 0,NULL }
+
+
+struct  Martlet__Machine__RequestCounts
+{
+  ProtobufCMessage base;
+  /*
+   * By the first digit of the status. Index 0 has those that got no answer.
+   */
+  size_t n_statuses;
+  int64_t *statuses;
+  /*
+   * By the time until the response began: up to 5, 25, 100, 250, 500, 1,000, 2,500 and 10,000 ms,
+   * and longer. Each request is in one of them at most.
+   */
+  size_t n_latencies;
+  int64_t *latencies;
+  uint64_t latency_sum_ms;
+};
+#define MARTLET__MACHINE__REQUEST_COUNTS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__request_counts__descriptor) \
+    , 0,NULL, 0,NULL, 0 }
+
+
+/*
+ * The requests that one ingress machine has had for a domain.
+ */
+struct  Martlet__Machine__DomainTraffic
+{
+  ProtobufCMessage base;
+  /*
+   * "HOST/PATH". Empty for the requests that belong to no domain.
+   */
+  char *domain;
+  char *namespace_;
+  /*
+   * Since the machine has booted, and in the last five minutes.
+   */
+  Martlet__Machine__RequestCounts *total;
+  Martlet__Machine__RequestCounts *recent;
+};
+#define MARTLET__MACHINE__DOMAIN_TRAFFIC__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__domain_traffic__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, NULL }
+
+
+/*
+ * The file "/run/martlet-requests/traffic", which the ingress daemon writes and the scheduler reads.
+ */
+struct  Martlet__Machine__MachineTraffic
+{
+  ProtobufCMessage base;
+  size_t n_domains;
+  Martlet__Machine__DomainTraffic **domains;
+  /*
+   * The lines that the access log has lost.
+   */
+  uint64_t dropped_lines;
+  /*
+   * When it was written, in microseconds since 1970.
+   */
+  uint64_t time_us;
+};
+#define MARTLET__MACHINE__MACHINE_TRAFFIC__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_traffic__descriptor) \
+    , 0,NULL, 0, 0 }
 
 
 struct  Martlet__Machine__MachineStatusResponse
@@ -543,6 +636,25 @@ Martlet__Machine__JournalRequest *
                       const uint8_t       *data);
 void   martlet__machine__journal_request__free_unpacked
                      (Martlet__Machine__JournalRequest *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__RequestQuery methods */
+void   martlet__machine__request_query__init
+                     (Martlet__Machine__RequestQuery         *message);
+size_t martlet__machine__request_query__get_packed_size
+                     (const Martlet__Machine__RequestQuery   *message);
+size_t martlet__machine__request_query__pack
+                     (const Martlet__Machine__RequestQuery   *message,
+                      uint8_t             *out);
+size_t martlet__machine__request_query__pack_to_buffer
+                     (const Martlet__Machine__RequestQuery   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__RequestQuery *
+       martlet__machine__request_query__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__request_query__free_unpacked
+                     (Martlet__Machine__RequestQuery *message,
                       ProtobufCAllocator *allocator);
 /* Martlet__Machine__JournalEntry methods */
 void   martlet__machine__journal_entry__init
@@ -753,6 +865,63 @@ Martlet__Machine__MachineUsage *
 void   martlet__machine__machine_usage__free_unpacked
                      (Martlet__Machine__MachineUsage *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Machine__RequestCounts methods */
+void   martlet__machine__request_counts__init
+                     (Martlet__Machine__RequestCounts         *message);
+size_t martlet__machine__request_counts__get_packed_size
+                     (const Martlet__Machine__RequestCounts   *message);
+size_t martlet__machine__request_counts__pack
+                     (const Martlet__Machine__RequestCounts   *message,
+                      uint8_t             *out);
+size_t martlet__machine__request_counts__pack_to_buffer
+                     (const Martlet__Machine__RequestCounts   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__RequestCounts *
+       martlet__machine__request_counts__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__request_counts__free_unpacked
+                     (Martlet__Machine__RequestCounts *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__DomainTraffic methods */
+void   martlet__machine__domain_traffic__init
+                     (Martlet__Machine__DomainTraffic         *message);
+size_t martlet__machine__domain_traffic__get_packed_size
+                     (const Martlet__Machine__DomainTraffic   *message);
+size_t martlet__machine__domain_traffic__pack
+                     (const Martlet__Machine__DomainTraffic   *message,
+                      uint8_t             *out);
+size_t martlet__machine__domain_traffic__pack_to_buffer
+                     (const Martlet__Machine__DomainTraffic   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__DomainTraffic *
+       martlet__machine__domain_traffic__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__domain_traffic__free_unpacked
+                     (Martlet__Machine__DomainTraffic *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Machine__MachineTraffic methods */
+void   martlet__machine__machine_traffic__init
+                     (Martlet__Machine__MachineTraffic         *message);
+size_t martlet__machine__machine_traffic__get_packed_size
+                     (const Martlet__Machine__MachineTraffic   *message);
+size_t martlet__machine__machine_traffic__pack
+                     (const Martlet__Machine__MachineTraffic   *message,
+                      uint8_t             *out);
+size_t martlet__machine__machine_traffic__pack_to_buffer
+                     (const Martlet__Machine__MachineTraffic   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Machine__MachineTraffic *
+       martlet__machine__machine_traffic__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__machine__machine_traffic__free_unpacked
+                     (Martlet__Machine__MachineTraffic *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Machine__MachineStatusResponse methods */
 void   martlet__machine__machine_status_response__init
                      (Martlet__Machine__MachineStatusResponse         *message);
@@ -894,6 +1063,9 @@ typedef void (*Martlet__Machine__CallTicket_Closure)
 typedef void (*Martlet__Machine__JournalRequest_Closure)
                  (const Martlet__Machine__JournalRequest *message,
                   void *closure_data);
+typedef void (*Martlet__Machine__RequestQuery_Closure)
+                 (const Martlet__Machine__RequestQuery *message,
+                  void *closure_data);
 typedef void (*Martlet__Machine__JournalEntry_Closure)
                  (const Martlet__Machine__JournalEntry *message,
                   void *closure_data);
@@ -927,6 +1099,15 @@ typedef void (*Martlet__Machine__UnitUsage_Closure)
 typedef void (*Martlet__Machine__MachineUsage_Closure)
                  (const Martlet__Machine__MachineUsage *message,
                   void *closure_data);
+typedef void (*Martlet__Machine__RequestCounts_Closure)
+                 (const Martlet__Machine__RequestCounts *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__DomainTraffic_Closure)
+                 (const Martlet__Machine__DomainTraffic *message,
+                  void *closure_data);
+typedef void (*Martlet__Machine__MachineTraffic_Closure)
+                 (const Martlet__Machine__MachineTraffic *message,
+                  void *closure_data);
 typedef void (*Martlet__Machine__MachineStatusResponse_Closure)
                  (const Martlet__Machine__MachineStatusResponse *message,
                   void *closure_data);
@@ -957,6 +1138,7 @@ typedef void (*Martlet__Machine__MachineTunnelRequest_Closure)
 extern const ProtobufCEnumDescriptor    martlet__machine__journal_origin__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__journal_request__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__request_query__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__journal_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__window__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_call_request__descriptor;
@@ -968,6 +1150,9 @@ extern const ProtobufCMessageDescriptor martlet__machine__machine_status_request
 extern const ProtobufCMessageDescriptor martlet__machine__usage_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__unit_usage__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_usage__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__request_counts__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__domain_traffic__descriptor;
+extern const ProtobufCMessageDescriptor martlet__machine__machine_traffic__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_status_response__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_request__descriptor;
 extern const ProtobufCMessageDescriptor martlet__machine__machine_reach_response__descriptor;

@@ -706,6 +706,8 @@ package struct IngressStatus: WireMessage {
     package var floatingFailure: String
     /// What it does not serve although the rest works, and why.
     package var domainFailures: [DomainFailure]
+    /// Each "HOST/PATH" whose instances mostly answer its requests with 5xx, or not at all; sorted.
+    package var failing: [String]
 
     package init() { self.init(isServing: false) }
 
@@ -718,7 +720,8 @@ package struct IngressStatus: WireMessage {
         unavailable: [String] = [],
         orderFailure: String = "",
         floatingFailure: String = "",
-        domainFailures: [DomainFailure] = []
+        domainFailures: [DomainFailure] = [],
+        failing: [String] = []
     ) {
         self.isServing = isServing
         self.generation = generation
@@ -729,6 +732,7 @@ package struct IngressStatus: WireMessage {
         self.orderFailure = orderFailure
         self.floatingFailure = floatingFailure
         self.domainFailures = domainFailures
+        self.failing = failing
     }
 }
 
@@ -759,6 +763,7 @@ extension IngressStatus: @unsafe Packed {
         orderFailure = unsafe String(unpacking: raw.order_failure)
         floatingFailure = unsafe String(unpacking: raw.floating_failure)
         domainFailures = unsafe Array(unpacking: raw.domain_failures, raw.n_domain_failures)
+        failing = unsafe Array(unpacking: raw.failing, raw.n_failing)
     }
 
     package func pack(into raw: inout Martlet__Ingress__IngressStatus, _ arena: MessageArena) {
@@ -774,6 +779,8 @@ extension IngressStatus: @unsafe Packed {
         unsafe raw.floating_failure = arena.copy(floatingFailure)
         unsafe raw.n_domain_failures = domainFailures.count
         unsafe raw.domain_failures = arena.copy(domainFailures)
+        unsafe raw.n_failing = failing.count
+        unsafe raw.failing = arena.copy(failing)
     }
 }
 

@@ -155,6 +155,11 @@ package struct JournalRequest: WireMessage {
     package var withSystem: Bool
     /// For a call that follows: begin after this JournalEntry.cursor, in place of the past lines.
     package var afterCursor: String
+    /// The access log of the ingress, in place of the journal. A namespace's ticket opens the
+    /// requests
+    /// for its domains, and that of "martlet-haproxy.service" opens all. `lines` counts for all
+    /// together.
+    package var requests: RequestQuery?
 
     package init() { self.init(services: []) }
 
@@ -163,13 +168,15 @@ package struct JournalRequest: WireMessage {
         untilUs: UInt64 = 0,
         pattern: String = "",
         withSystem: Bool = false,
-        afterCursor: String = ""
+        afterCursor: String = "",
+        requests: RequestQuery? = nil
     ) {
         self.services = services
         self.untilUs = untilUs
         self.pattern = pattern
         self.withSystem = withSystem
         self.afterCursor = afterCursor
+        self.requests = requests
     }
 }
 
@@ -196,6 +203,7 @@ extension JournalRequest: @unsafe Packed {
         pattern = unsafe String(unpacking: raw.pattern)
         withSystem = unsafe raw.with_system != 0
         afterCursor = unsafe String(unpacking: raw.after_cursor)
+        requests = unsafe RequestQuery?(unpacking: raw.requests)
     }
 
     package func pack(into raw: inout Martlet__Machine__JournalRequest, _ arena: MessageArena) {
@@ -205,6 +213,44 @@ extension JournalRequest: @unsafe Packed {
         unsafe raw.pattern = arena.copy(pattern)
         unsafe raw.with_system = withSystem ? 1 : 0
         unsafe raw.after_cursor = arena.copy(afterCursor)
+        unsafe raw.requests = arena.copy(requests)
+    }
+}
+
+package struct RequestQuery: WireMessage {
+    /// "HOST" or "HOST/PATH"; empty for all.
+    package var domain: String
+
+    package init() { self.init(domain: "") }
+
+    package init(domain: String = "") {
+        self.domain = domain
+    }
+}
+
+extension RequestQuery {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RequestQuery: @unsafe Packed {
+    package static var name: StaticString { "RequestQuery" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__RequestQuery>) {
+        unsafe martlet__machine__request_query__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__RequestQuery) {
+        self.init()
+        domain = unsafe String(unpacking: raw.domain)
+    }
+
+    package func pack(into raw: inout Martlet__Machine__RequestQuery, _ arena: MessageArena) {
+        unsafe raw.domain = arena.copy(domain)
     }
 }
 
@@ -595,13 +641,18 @@ package struct UsageRequest: WireMessage {
     /// How far back the history goes, and the minutes that make one of its points; 0 for none.
     package var minutes: UInt32
     package var stepMinutes: UInt32
+    /// Also the recent requests for the domains of the namespace that `prefix` is, with its colon.
+    package var withDomains: Bool
 
     package init() { self.init(prefix: "") }
 
-    package init(prefix: String = "", minutes: UInt32 = 0, stepMinutes: UInt32 = 0) {
+    package init(
+        prefix: String = "", minutes: UInt32 = 0, stepMinutes: UInt32 = 0, withDomains: Bool = false
+    ) {
         self.prefix = prefix
         self.minutes = minutes
         self.stepMinutes = stepMinutes
+        self.withDomains = withDomains
     }
 }
 
@@ -626,12 +677,14 @@ extension UsageRequest: @unsafe Packed {
         prefix = unsafe String(unpacking: raw.prefix)
         minutes = unsafe raw.minutes
         stepMinutes = unsafe raw.step_minutes
+        withDomains = unsafe raw.with_domains != 0
     }
 
     package func pack(into raw: inout Martlet__Machine__UsageRequest, _ arena: MessageArena) {
         unsafe raw.prefix = arena.copy(prefix)
         unsafe raw.minutes = minutes
         unsafe raw.step_minutes = stepMinutes
+        unsafe raw.with_domains = withDomains ? 1 : 0
     }
 }
 
@@ -720,11 +773,13 @@ extension UnitUsage: @unsafe Packed {
 /// It is also the file ".usage" in the scheduler's data directory, with only names and histories.
 package struct MachineUsage: WireMessage {
     package var units: [UnitUsage]
+    package var domains: [DomainTraffic]
 
     package init() { self.init(units: []) }
 
-    package init(units: [UnitUsage] = []) {
+    package init(units: [UnitUsage] = [], domains: [DomainTraffic] = []) {
         self.units = units
+        self.domains = domains
     }
 }
 
@@ -747,11 +802,169 @@ extension MachineUsage: @unsafe Packed {
     package init(unpacking raw: Martlet__Machine__MachineUsage) {
         self.init()
         units = unsafe Array(unpacking: raw.units, raw.n_units)
+        domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
     }
 
     package func pack(into raw: inout Martlet__Machine__MachineUsage, _ arena: MessageArena) {
         unsafe raw.n_units = units.count
         unsafe raw.units = arena.copy(units)
+        unsafe raw.n_domains = domains.count
+        unsafe raw.domains = arena.copy(domains)
+    }
+}
+
+package struct RequestCounts: WireMessage {
+    /// By the first digit of the status. Index 0 has those that got no answer.
+    package var statuses: [Int64]
+    /// By the time until the response began: up to 5, 25, 100, 250, 500, 1,000, 2,500 and 10,000
+    /// ms,
+    /// and longer. Each request is in one of them at most.
+    package var latencies: [Int64]
+    package var latencySumMs: UInt64
+
+    package init() { self.init(statuses: []) }
+
+    package init(statuses: [Int64] = [], latencies: [Int64] = [], latencySumMs: UInt64 = 0) {
+        self.statuses = statuses
+        self.latencies = latencies
+        self.latencySumMs = latencySumMs
+    }
+}
+
+extension RequestCounts {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension RequestCounts: @unsafe Packed {
+    package static var name: StaticString { "RequestCounts" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__RequestCounts>) {
+        unsafe martlet__machine__request_counts__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__RequestCounts) {
+        self.init()
+        statuses = unsafe Array(unpacking: raw.statuses, raw.n_statuses)
+        latencies = unsafe Array(unpacking: raw.latencies, raw.n_latencies)
+        latencySumMs = unsafe raw.latency_sum_ms
+    }
+
+    package func pack(into raw: inout Martlet__Machine__RequestCounts, _ arena: MessageArena) {
+        unsafe raw.n_statuses = statuses.count
+        unsafe raw.statuses = arena.copy(statuses)
+        unsafe raw.n_latencies = latencies.count
+        unsafe raw.latencies = arena.copy(latencies)
+        unsafe raw.latency_sum_ms = latencySumMs
+    }
+}
+
+/// The requests that one ingress machine has had for a domain.
+package struct DomainTraffic: WireMessage {
+    /// "HOST/PATH". Empty for the requests that belong to no domain.
+    package var domain: String
+    package var namespace: String
+    /// Since the machine has booted, and in the last five minutes.
+    package var total: RequestCounts?
+    package var recent: RequestCounts?
+
+    package init() { self.init(domain: "") }
+
+    package init(
+        domain: String = "",
+        namespace: String = "",
+        total: RequestCounts? = nil,
+        recent: RequestCounts? = nil
+    ) {
+        self.domain = domain
+        self.namespace = namespace
+        self.total = total
+        self.recent = recent
+    }
+}
+
+extension DomainTraffic {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension DomainTraffic: @unsafe Packed {
+    package static var name: StaticString { "DomainTraffic" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__DomainTraffic>) {
+        unsafe martlet__machine__domain_traffic__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__DomainTraffic) {
+        self.init()
+        domain = unsafe String(unpacking: raw.domain)
+        namespace = unsafe String(unpacking: raw.namespace_)
+        total = unsafe RequestCounts?(unpacking: raw.total)
+        recent = unsafe RequestCounts?(unpacking: raw.recent)
+    }
+
+    package func pack(into raw: inout Martlet__Machine__DomainTraffic, _ arena: MessageArena) {
+        unsafe raw.domain = arena.copy(domain)
+        unsafe raw.namespace_ = arena.copy(namespace)
+        unsafe raw.total = arena.copy(total)
+        unsafe raw.recent = arena.copy(recent)
+    }
+}
+
+/// The file "/run/martlet-requests/traffic", which the ingress daemon writes and the scheduler
+/// reads.
+package struct MachineTraffic: WireMessage {
+    package var domains: [DomainTraffic]
+    /// The lines that the access log has lost.
+    package var droppedLines: UInt64
+    /// When it was written, in microseconds since 1970.
+    package var timeUs: UInt64
+
+    package init() { self.init(domains: []) }
+
+    package init(domains: [DomainTraffic] = [], droppedLines: UInt64 = 0, timeUs: UInt64 = 0) {
+        self.domains = domains
+        self.droppedLines = droppedLines
+        self.timeUs = timeUs
+    }
+}
+
+extension MachineTraffic {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension MachineTraffic: @unsafe Packed {
+    package static var name: StaticString { "MachineTraffic" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Machine__MachineTraffic>) {
+        unsafe martlet__machine__machine_traffic__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Machine__MachineTraffic) {
+        self.init()
+        domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
+        droppedLines = unsafe raw.dropped_lines
+        timeUs = unsafe raw.time_us
+    }
+
+    package func pack(into raw: inout Martlet__Machine__MachineTraffic, _ arena: MessageArena) {
+        unsafe raw.n_domains = domains.count
+        unsafe raw.domains = arena.copy(domains)
+        unsafe raw.dropped_lines = droppedLines
+        unsafe raw.time_us = timeUs
     }
 }
 

@@ -712,6 +712,8 @@ package struct MachineRecord: WireMessage {
     package var takesSecretVariables: Bool
     /// It is a member, and takes the tickets for a project's commands (machine.proto).
     package var takesProjectCalls: Bool
+    /// It takes JournalRequest.requests (machine.proto).
+    package var logsRequests: Bool
 
     package init() { self.init(id: "") }
 
@@ -739,7 +741,8 @@ package struct MachineRecord: WireMessage {
         takesServiceCalls: Bool = false,
         confinesUnits: Bool = false,
         takesSecretVariables: Bool = false,
-        takesProjectCalls: Bool = false
+        takesProjectCalls: Bool = false,
+        logsRequests: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -765,6 +768,7 @@ package struct MachineRecord: WireMessage {
         self.confinesUnits = confinesUnits
         self.takesSecretVariables = takesSecretVariables
         self.takesProjectCalls = takesProjectCalls
+        self.logsRequests = logsRequests
     }
 }
 
@@ -810,6 +814,7 @@ extension MachineRecord: @unsafe Packed {
         confinesUnits = unsafe raw.confines_units != 0
         takesSecretVariables = unsafe raw.takes_secret_variables != 0
         takesProjectCalls = unsafe raw.takes_project_calls != 0
+        logsRequests = unsafe raw.logs_requests != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -838,6 +843,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.confines_units = confinesUnits ? 1 : 0
         unsafe raw.takes_secret_variables = takesSecretVariables ? 1 : 0
         unsafe raw.takes_project_calls = takesProjectCalls ? 1 : 0
+        unsafe raw.logs_requests = logsRequests ? 1 : 0
     }
 }
 
