@@ -33,7 +33,7 @@ let settings: [SwiftSetting] = [
 /// the store with its IO, and the code that reads whole images and journals. They keep their assertions.
 let optimised = [
     "Base", "StoreWire", "EventLoop", "RPC", "Raft", "MVCC", "WAL", "Archive", "Disk", "Store",
-    "ReleaseBundle", "Logs", "SystemJournal",
+    "ReleaseBundle", "Logs", "SystemJournal", "AccessLog",
 ]
 
 /// The simulators, which `compose/up` does not build. Swift optimises them but LLVM does not, which
@@ -282,9 +282,18 @@ let package = Package(
             ]),
         library("cluster/Tunnels", ["Client", "RPC", "EventLoop", "TLS", "Wire", "Base"]),
         library("cluster/Tickets", ["UnitFiles", "Wire", "Base"]),
-        library("cluster/Logs", ["CPCRE2", "UnitFiles", "Wire", "Base"]),
         library(
-            "cluster/Usage", ["ClusterModel", "Volumes", "UnitFiles", "Prometheus", "Wire", "Base"]),
+            "cluster/AccessLog",
+            ["ClusterModel", "ServiceRegistration", "Prometheus", "Wire", "Base"]),
+        library(
+            "cluster/Logs",
+            [
+                "AccessLog", "ClusterModel", "ServiceRegistration", "CPCRE2", "UnitFiles", "Wire",
+                "Base",
+            ]),
+        library(
+            "cluster/Usage",
+            ["AccessLog", "ClusterModel", "Volumes", "UnitFiles", "Prometheus", "Wire", "Base"]),
         library(
             "cluster/UserOperations",
             [
@@ -344,7 +353,8 @@ let package = Package(
         library(
             "discovery/Ingress",
             [
-                "HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration", "UnitFiles",
+                "AccessLog", "HostNetwork", "IngressModel", "NetworkModel", "ServiceRegistration",
+                "UnitFiles",
                 "Wire", "Base",
             ]),
         library("discovery/Templates", ["Catalog", "Wire", "Base"]),
@@ -367,7 +377,7 @@ let package = Package(
         program(
             "discovery/martlet-discovery",
             [
-                "Ingress", "IngressKeys", "IngressModel", "CLinux",
+                "Ingress", "IngressKeys", "IngressModel", "CLinux", "AccessLog",
                 "HostNetwork", "NetworkModel", "UnitFiles",
                 "DiscoveryConfig",
                 "Names", "DNS", "ServiceRegistration", "SystemdBus", "Probes", "KeysAPI",
@@ -423,7 +433,7 @@ let package = Package(
                 "Problems", "SchedulerConfig", "ClusterModel", "Scheduling", "Containers",
                 "Volumes", "Records", "Placement", "UnitFiles", "Tickets", "ServiceRegistration",
                 "Probes", "SystemdBus", "CLinux", "RPC", "TLS", "Client", "Fleet", "HTTP",
-                "Diagnostics", "Tunnels", "Logs", "SystemJournal", "Usage",
+                "Diagnostics", "Tunnels", "Logs", "SystemJournal", "Usage", "AccessLog",
                 "EventLoop", "Daemon", "Wire", "Roff", "Base", "DaemonMain", argumentParser,
             ]),
         // update
@@ -511,7 +521,7 @@ let package = Package(
             [
                 "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover",
                 "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
-                "Daemon", "Tickets", "Logs", "Compose",
+                "Daemon", "Tickets", "Logs", "Compose", "NetworkModel",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
                 "Client", "RPC", "EventLoop", "Wire", "Base", argumentParser,
@@ -655,9 +665,13 @@ let package = Package(
             "IngressTests",
             [
                 "Ingress", "IngressModel", "IngressKeys", "HostNetwork", "NetworkModel",
+                "AccessLog",
                 "ClusterModel", "Problems", "Plans", "ServiceRegistration", "UnitFiles", "TLS",
                 "Wire", "Base",
             ]),
+        tests(
+            "AccessLogTests",
+            ["AccessLog", "Logs", "Prometheus", "UnitFiles", "Wire", "Base"]),
         tests("BaseTests", ["Base"]),
         tests("WireTests", ["Wire", "StoreWire", "CProtobuf", "Base"]),
         tests("RaftTests", ["Raft", "Base"], resources: ["Transcripts"]),
@@ -781,7 +795,10 @@ let package = Package(
             resources: ["Fixtures"]),
         tests(
             "RolloutEngineTests",
-            ["RolloutEngine", "Placement", "Base", "ClusterModel", "Volumes", "Wire"]),
+            [
+                "RolloutEngine", "Placement", "Base", "ClusterModel", "NetworkModel", "Volumes",
+                "Wire",
+            ]),
         tests(
             "PatchesTests",
             [

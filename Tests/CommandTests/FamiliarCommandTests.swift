@@ -38,7 +38,8 @@ import Testing
         let logs = try #require(
             try parse("--host logs unit --json logs -f logs") as? UnitJournalVerb)
         #expect(
-            logs.globalOptions.host == "logs" && logs.globalOptions.json && logs.options.follow
+            logs.globalOptions.host == "logs" && logs.globalOptions.json
+                && logs.options.selection.follow
                 && logs.unit == "logs")
         let stage = CommandHarness()
         #expect(stage.run("store put del logs") == 0)
@@ -102,11 +103,11 @@ import Testing
         for line in ["unit journal \(options) web", "--json journal web \(options)"] {
             let verb = try #require(try parse(line) as? UnitJournalVerb)
             #expect(
-                verb.options.tail == "\(lines)" && verb.options.follow == follow
+                verb.options.selection.tail == "\(lines)" && verb.options.selection.follow == follow
                     && verb.unit == "web")
         }
         let logs = try #require(try parse("--json logs web \(options)") as? LogsVerb)
-        #expect(logs.options.tail == "\(lines)" && logs.globalOptions.json)
+        #expect(logs.options.selection.tail == "\(lines)" && logs.globalOptions.json)
     }
 
     @Test func onlyOurOwnShortOptionsAreSeparated() throws {

@@ -24,7 +24,7 @@ enum Layers {
         "ImageCatalog", "ImageFormat", "PlatformData",
         "Volumes", "ClusterModel", "ClusterOperations", "Problems", "Backups", "NetworkModel",
         "NetworkAllocation", "HostNetwork", "IngressModel", "IngressKeys", "Ingress", "Membership",
-        "Takeover", "ActiveRollouts", "Patches", "PatchKey",
+        "Takeover", "ActiveRollouts", "Patches", "PatchKey", "AccessLog",
     ]
 
     /// The system modules that all other targets may import.

@@ -2,6 +2,7 @@
 
 /* global Chart */
 import { get } from "./api.js";
+import { requests } from "./project-requests.js";
 import { chartOptions, colors } from "./version-chart.js";
 import { badge, bytes, card, counted, empty, h, muted, table, timeText } from "./view.js";
 
@@ -81,6 +82,7 @@ function draw(graph, services, minutes, color) {
 export function projectUsage(page, path) {
   const period = h("select", { "aria-label": "Period of the graphs" }, h("option", { value: 60 }, "Last hour"), h("option", { value: 1440 }, "Last day"));
   const present = h("div.stack", {}, empty("Measuring…"));
+  const domains = requests();
   const own = graphs.map((graph) => {
     const canvas = h("canvas", { role: "img" });
     return { ...graph, canvas, element: h("figure", { hidden: true }, h("figcaption.muted", {}, graph.title), h("div.chart.small", {}, canvas)) };
@@ -102,6 +104,7 @@ export function projectUsage(page, path) {
     present.replaceChildren(services.length ? figures(services, color) : empty("Nothing is running."),
       ...data.missing.map(({ machine, reason }) => h("p.error", {}, `The figures of ${machine} are missing: ${reason}.`)));
     present.firstChild.scrollLeft = scrolled;
+    domains.show(data.domains || []);
     for (const graph of own) draw(graph, services, minutes, color);
   }
   period.onchange = load;
@@ -111,5 +114,5 @@ export function projectUsage(page, path) {
   });
   Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
   load();
-  return card(["Usage", period], h("div.graphs", {}, own.map((graph) => graph.element)), present);
+  return [domains.element, card(["Usage", period], h("div.graphs", {}, own.map((graph) => graph.element)), present)];
 }

@@ -85,6 +85,6 @@ export function project(page, name) {
     data.length ? rows(data, (row) => volume(row, actions)) : empty("Its services keep no data.")));
   const deployments = part((data) => data.deployments, (data, actions) => card("Deployments",
     data.length ? rows(data, (row) => deployment(row, data[data.indexOf(row) + 1], actions, log)) : empty("None has been recorded yet.")));
-  return [head, h("div.columns", {}, services, volumes), projectUsage(page, path), log.element, deployments,
+  return [head, h("div.columns", {}, services, volumes), ...projectUsage(page, path), log.element, deployments,
     part((data) => data.events, (data) => card("Events", events(data)))];
 }

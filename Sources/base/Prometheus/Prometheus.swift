@@ -108,6 +108,20 @@ package struct Exposition {
         sample(Number(values.count), labels, suffix: "_count")
     }
 
+    /// The same with other buckets. `counts` has one for each bound, and a last one for the rest.
+    package mutating func samples(
+        counts: [Int64], upTo bounds: [Instant.Span], sum: Instant.Span, _ labels: Label...
+    ) {
+        precondition(counts.count == bounds.count + 1, "each bucket has a count")
+        var total: Int64 = 0
+        for (count, bound) in zip(counts, bounds.map { Number(seconds: $0).text } + ["+Inf"]) {
+            total += count
+            sample(Number(total), labels + [("le", bound)], suffix: "_bucket")
+        }
+        sample(Number(seconds: sum), labels, suffix: "_sum")
+        sample(Number(total), labels, suffix: "_count")
+    }
+
     /// The same of amounts that are no durations.
     package mutating func samples(ticks values: Histogram, _ labels: Label...) {
         precondition(!name.isEmpty, "samples belong to a family")

@@ -7,16 +7,24 @@ internal import Logs
 internal import Tickets
 internal import Wire
 
-/// The options of the commands that show logs.
+/// The options of the commands that show the logs of units.
 package struct LogOptions: ParsableArguments {
+    @OptionGroup package var selection: LogSelection
+    @Flag(name: .shortAndLong, help: "Show the time of each line.") package var timestamps = false
+    @Flag(help: "Also show what systemd and podman have written.") package var system = false
+    package init() {}
+}
+
+/// The options that choose among the lines of any log.
+package struct LogSelection: ParsableArguments {
     @Flag(
         name: .shortAndLong, help: "Keep printing new lines, also through deployments and reboots.")
     package var follow = false
     @Option(
         name: [.customShort("n"), .long, .customLong("lines")],
         help: ArgumentHelp(
-            "The number of recent lines of each replica, or 'all', which is the default with "
-                + "--since, --until or --grep.", valueName: "lines"))
+            "The number of recent lines (of a service: of each replica), or 'all', which is the "
+                + "default with --since, --until or --grep.", valueName: "lines"))
     package var tail: String?
     @Option(
         help: ArgumentHelp(
@@ -30,8 +38,6 @@ package struct LogOptions: ParsableArguments {
             "Show the lines that match this regular expression. One without capitals ignores case.",
             valueName: "pattern"))
     package var grep: String?
-    @Flag(name: .shortAndLong, help: "Show the time of each line.") package var timestamps = false
-    @Flag(help: "Also show what systemd and podman have written.") package var system = false
     @Option(help: "Read only the logs on this machine.") package var machine: String?
     package init() {}
 
@@ -44,7 +50,7 @@ package struct LogOptions: ParsableArguments {
             lines: try lines(session) ?? (isSearch ? Logs::Limits.allLines : defaultLines),
             follow: follow && (until == nil || end > Loop.wallClock.nanoseconds / 1_000),
             sinceUs: start, json: session.isJSON,
-            journal: JournalRequest(untilUs: end, pattern: grep ?? "", withSystem: system))
+            journal: JournalRequest(untilUs: end, pattern: grep ?? ""))
         do { _ = try LogFilter(ticket) } catch {
             throw .usage("invalid --grep \(Formatting.quoted(Array((grep ?? "").utf8))): \(error)")
         }

@@ -24,7 +24,7 @@ struct DeployerCommands {
         ApplicationListVerb.self, ImageListVerb.self, LogsVerb.self, SecretListVerb.self,
         StatsVerb.self, UnitCatVerb.self, UnitExecVerb.self, UnitJournalVerb.self,
         UnitListFilesVerb.self, UnitListVerb.self, UnitStatusVerb.self, UnitWhyVerb.self,
-        VolumeListVerb.self,
+        VolumeListVerb.self, IngressLogsVerb.self,
     ]
 
     func perform(_ verb: any Verb) throws(CommandError) {

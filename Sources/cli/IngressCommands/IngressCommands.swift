@@ -1,4 +1,4 @@
-/// `martlet ingress`: the domains, the settings of the ingress, and its certificates.
+/// `martlet ingress`: the domains, their requests, the settings of the ingress, and its certificates.
 ///
 /// Imports: `IngressModel`, `IngressKeys`, the `cluster` group, `ClusterQueries`, `CommandBase`.
 /// Never: the other commands.
@@ -14,7 +14,8 @@ package struct IngressNoun: ParsableCommand {
         noun(
             "ingress", "Manage the domains that are served over HTTPS, and their certificates.",
             [
-                IngressListVerb.self, IngressConfigureVerb.self, IngressRenewVerb.self,
+                IngressListVerb.self, IngressLogsVerb.self, IngressConfigureVerb.self,
+                IngressRenewVerb.self,
                 IngressCertificateNoun.self,
             ])
     }

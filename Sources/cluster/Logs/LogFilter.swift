@@ -16,12 +16,16 @@ package struct LogFilter {
         request.untilUs != 0 && time >= request.untilUs
     }
 
+    func matches(_ message: [UInt8]) throws(LinePattern.Fault) -> Bool {
+        try pattern?.matches(message) != false
+    }
+
     /// Nil if it is not asked for. The entry has no unit yet. A kill for lack of memory explains why a
     /// log ends, so it passes without `withSystem` too.
     package func entry(of record: JournalRecord) throws(LinePattern.Fault) -> JournalEntry? {
         guard !isTooEarly(record.time), !isTooLate(record.time) else { return nil }
         let message = record.message
-        guard try pattern?.matches(message) != false else { return nil }
+        guard try matches(message) else { return nil }
         let origin = record.origin
         guard request.withSystem || origin == .application || origin == .outOfMemory else {
             return nil

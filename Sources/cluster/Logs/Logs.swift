@@ -6,13 +6,15 @@
 /// - `JournalRecord` says which program wrote an entry, and `LineJoiner` joins lines that were split.
 /// - `EntryDecoder` reads a machine's answer, and `LogMerge` orders those of all machines by time.
 /// - `LogRetention` gives each `LogOwner` its own space on a machine.
+/// - `RequestFilter` and `RequestTail` make entries of the ingress's access log, which is no journal.
 /// - `LogLine` is an entry with its machine, and how it is shown.
 ///
 /// Invariants:
 /// - The lines of one machine keep their order, also if its clock was set back.
 /// - No text of a container reaches a terminal or a page with a control character in it.
 ///
-/// Imports: `CPCRE2`, `UnitFiles`, `Wire`, `Base`. Never: the journal, sockets, clocks.
+/// Imports: `AccessLog`, `ClusterModel`, `ServiceRegistration`, `CPCRE2`, `UnitFiles`, `Wire`, `Base`.
+/// Never: the journal, sockets, clocks.
 package import UnitFiles
 
 /// The units whose logs one ticket opens.

@@ -78,6 +78,7 @@ package struct Problem: Equatable, Sendable {
         case serviceBelowMinimum = "service-below-minimum"
         case serviceUnreachable = "service-unreachable"
         case serviceDegraded = "service-degraded"
+        case domainFailing = "domain-failing"
         case standbyMissing = "standby-missing"
         case standbyTooOld = "standby-too-old"
         case volumeCopyLeft = "volume-copy-left"

@@ -57,6 +57,7 @@ extension ClusterView {
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
             + generationFindings + recoveryFindings + mountFindings
             + confinements.map { Finding($0) }
+            + RequestRules(view: self, others: all).findings(reboots)
             + PatchRules(self, at: now).findings
     }
 

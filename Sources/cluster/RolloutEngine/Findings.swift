@@ -88,7 +88,9 @@ extension Problem {
         return severity == .error || subject.kind == .unit && kind != .unitPending
     }
 
-    var isOfApplication: Bool { subject.kind == .unit || subject.kind == .service }
+    var isOfApplication: Bool {
+        subject.kind == .unit || subject.kind == .service || kind == .domainFailing
+    }
     var unit: String? { subject.kind == .unit ? subject.name : nil }
     var application: String? { unit?.application }
 }

@@ -9,7 +9,8 @@
 ///
 /// Invariant: a figure that the kernel does not count is absent, and never 0.
 ///
-/// Imports: `ClusterModel`, `Volumes`, `UnitFiles`, `Prometheus`, `Wire`, `Base`. Never: files, clocks.
+/// Imports: `AccessLog`, `ClusterModel`, `Volumes`, `UnitFiles`, `Prometheus`, `Wire`, `Base`. Never:
+/// files, clocks.
 
 /// What a unit has used during a short time; proto/machine.proto has the units.
 package struct UsagePoint: Equatable, Sendable {

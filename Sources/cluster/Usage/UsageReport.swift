@@ -1,3 +1,4 @@
+internal import AccessLog
 package import Base
 package import ClusterModel
 internal import UnitFiles
@@ -72,6 +73,7 @@ package struct UsageReport: Sendable {
     }
 
     private var units: [(machine: String, usage: UnitUsage)] = []
+    private var domains: [DomainTraffic] = []
     private var showsAverages = false
     private let copies: [VolumeList.Copy]
     /// The machines that could not be asked.
@@ -83,7 +85,9 @@ package struct UsageReport: Sendable {
         }
         for (machine, answer) in answers.sorted(by: { $0.key < $1.key }) {
             switch answer {
-            case .success(let usage): units += usage.units.map { (machine, $0) }
+            case .success(let usage):
+                units += usage.units.map { (machine, $0) }
+                domains += usage.domains
             case .failure(let failure): missing.append((machine, failure.reason))
             }
         }
@@ -177,7 +181,9 @@ package struct UsageReport: Sendable {
                     + (withHistory ? [.init("history", .array(history))] : []))
         }
         let gaps = missing.map { JSON(["machine": .string($0), "reason": .string($1)]) }
-        return JSON(["services": .array(rows), "missing": .array(gaps)])
+        let requests = domains.isEmpty ? [] : [JSON.Member("domains", TrafficReport.json(domains))]
+        return .object(
+            [.init("services", .array(rows)), .init("missing", .array(gaps))] + requests)
     }
 }
 

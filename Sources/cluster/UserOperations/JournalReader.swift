@@ -15,6 +15,8 @@ package final class JournalReader {
         /// Those that have one of the units now, or had the last run of a job.
         case current
         case named(String)
+        /// All are asked for their requests. These serve domains now; nil stands for all.
+        case ingress([String]?)
     }
 
     /// A machine whose lines are missing.
@@ -95,6 +97,10 @@ package final class JournalReader {
 
     /// The units that each machine has, or had for the last run of a job.
     private var present: [String: [String]] {
+        if case .ingress(let names) = machines {
+            let serving = names ?? view.machineNames.filter { view.machines[$0]?.listen != "" }
+            return Dictionary(serving.map { ($0, []) }) { first, _ in first }
+        }
         let placed = view.locations.filter { includes($0.key) }.flatMap { unit, places in
             places.map { (machine: $0.machine, unit: unit) }
         }
@@ -110,8 +116,9 @@ package final class JournalReader {
         let names: [String] =
             switch machines {
             case .named(let name): [name]
-            case .all where isFirst: Set(view.machineNames).union(present.keys).sorted()
-            case .all, .current: present.keys.sorted()
+            case .all where isFirst, .ingress where isFirst:
+                Set(view.machineNames).union(present.keys).sorted()
+            case .all, .current, .ingress: present.keys.sorted()
             }
         hasFoundUnits = hasFoundUnits || !present.isEmpty
         for name in names {
@@ -122,6 +129,11 @@ package final class JournalReader {
             }
             // A machine that schedules only has no port, and no logs.
             guard isNeeded || !record.listen.isEmpty else { continue }
+            guard record.logsRequests || ticket.journal?.requests == nil else {
+                let reason = "machine '\(name)' runs an earlier release, which logs no requests"
+                if isNeeded { report(.failed(reason), of: name, isNeeded: true) }
+                continue
+            }
             for source in sources(for: record, present[name] ?? []) {
                 let stream =
                     streams.first { $0.machine == name && $0.source == source }

@@ -1,3 +1,4 @@
+internal import AccessLog
 internal import Base
 internal import ServiceRegistration
 
@@ -59,7 +60,7 @@ struct HTTPFrontend: Equatable {
         let early = "http-request allow if { stopping } || { path \(ReadinessCheck.path) }"
         let rules = [early] + client + challenge + routing + guards + forwardedHeaders + choice
         return listeners.edge(of: 80) + listeners.edge(of: 443)
-            + section("frontend ingress", entrances + rules)
+            + section("frontend ingress", ProxyLine.directives + entrances + rules)
             + section(
                 "backend successor",
                 [

@@ -13,8 +13,8 @@
 /// - A host is sent to the instances of its own namespace only.
 /// - A route whose restriction cannot be applied refuses everybody.
 ///
-/// Imports: `HostNetwork`, `IngressModel`, `NetworkModel`, `ServiceRegistration`, `UnitFiles`,
-/// `Wire`, `Base`. Never: sockets, files, clocks, keys, the store.
+/// Imports: `AccessLog`, `HostNetwork`, `IngressModel`, `NetworkModel`, `ServiceRegistration`,
+/// `UnitFiles`, `Wire`, `Base`. Never: sockets, files, clocks, keys, the store.
 package import Base
 package import HostNetwork
 package import NetworkModel

@@ -26,20 +26,36 @@ package final class Datagram {
     }
 
     package func send(_ bytes: [UInt8]) -> Outcome {
+        let count = unsafe Datagram.withAddress(path) { address, size in
+            unsafe sendto(
+                descriptor, bytes, bytes.count, Int32(truncatingIfNeeded: Int(MSG_NOSIGNAL)),
+                address, size)
+        }
+        if count == bytes.count { return .sent }
+        return count < 0 && [EAGAIN, ENOBUFS, ENOMEM, EINTR].contains(errno) ? .full : .failed
+    }
+
+    /// Returns a descriptor that receives the messages to `path`. It replaces an earlier socket there.
+    package static func listen(at path: String, mode: UInt32) throws(FileError) -> Int32 {
+        guard let socket = Datagram(to: path) else { throw .other("cannot open a socket") }
+        try SmallFile.remove(path)
+        try FileError.check(unsafe withAddress(path) { unsafe bind(socket.descriptor, $0, $1) })
+        try FileError.check(unsafe chmod(path, mode))
+        defer { extendLifetime(socket) }
+        return try FileError.check(fcntl(socket.descriptor, F_DUPFD_CLOEXEC, 3))
+    }
+
+    private static func withAddress<Result>(
+        _ path: String, _ use: (UnsafePointer<sockaddr>, socklen_t) -> Result
+    ) -> Result {
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
         var name = Array(path.utf8)
         if name[0] == UInt8(ascii: "@") { name[0] = 0 }
         unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: name) }
-        let head = MemoryLayout<sa_family_t>.size
-        let size = socklen_t(head + name.count)
-        let count = unsafe withUnsafePointer(to: &address) { pointer in
-            let plain = unsafe UnsafeRawPointer(pointer).assumingMemoryBound(to: sockaddr.self)
-            return unsafe sendto(
-                descriptor, bytes, bytes.count, Int32(truncatingIfNeeded: Int(MSG_NOSIGNAL)), plain,
-                size)
+        let size = socklen_t(MemoryLayout<sa_family_t>.size + name.count)
+        return unsafe withUnsafePointer(to: &address) { pointer in
+            unsafe use(UnsafeRawPointer(pointer).assumingMemoryBound(to: sockaddr.self), size)
         }
-        if count == bytes.count { return .sent }
-        return count < 0 && [EAGAIN, ENOBUFS, ENOMEM, EINTR].contains(errno) ? .full : .failed
     }
 }

@@ -37,7 +37,8 @@ struct Options {
             version: Options.version, runsRollouts: true, keepsImages: true, runsProjects: true,
             copiesVolumes: !flags.user, keepsMounts: !flags.user,
             architecture: ImageLoad.architecture, takesContainerCalls: !flags.user,
-            takesServiceCalls: true, confinesUnits: true, takesSecretVariables: true)
+            takesServiceCalls: true, confinesUnits: true, takesSecretVariables: true,
+            logsRequests: true)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

@@ -1,3 +1,4 @@
+import AccessLog
 import Client
 import Daemon
 import DaemonMain
@@ -103,6 +104,9 @@ final class SchedulerService: Service {
     func collectMetrics(into page: inout Exposition) {
         dispatcher?.collectMetrics(into: &page)
         agent?.usage.collectMetrics(into: &page)
+        if let traffic = MachineTraffic.ofThisMachine {
+            TrafficMetrics.collect(traffic, into: &page)
+        }
     }
 
     /// Units keep running.

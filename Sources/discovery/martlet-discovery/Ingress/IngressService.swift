@@ -24,6 +24,7 @@ final class IngressService: Service {
     private let passwords: PasswordSecrets
     private let withdrawal: Withdrawal
     private var takenPorts = TakenPorts()
+    private let requests: RequestMonitor
     private let publisher: StatusPublisher
     private let client: Client
     private var state: IngressState
@@ -55,6 +56,7 @@ final class IngressService: Service {
         floating = FloatingAddressHolder(client, machine: machine, context.log)
         passwords = PasswordSecrets(client)
         withdrawal = Withdrawal(on: context.loop, proxy, context.log)
+        requests = RequestMonitor(on: context.loop, context.log)
         publisher = StatusPublisher(
             client, key: SystemKeys.ingressStatuses + machine.utf8, of: "ingress", context.log)
         pending = Timer(on: context.loop) { [weak self] _ in self?.reconcile() }
@@ -62,6 +64,7 @@ final class IngressService: Service {
         timer?.start(every: IngressService.interval)
         proxy.onChange = { [weak self] in self?.publish() }
         passwords.onChange = { [weak self] in self?.reconcileSoon() }
+        proxy.onInfo = requests.read
         for prefix in NetworkRecords.prefixes + [SystemKeys.ingress, SystemKeys.ingressKeys] {
             follow(prefix)
         }
@@ -106,6 +109,7 @@ final class IngressService: Service {
         }
         guard !isLeaving else { return }
         proxy.check()
+        requests.tick()
         if hasSavedState || unread.isEmpty { files.save(state) }
         passwords.save()
         floating.tick(
@@ -127,7 +131,9 @@ final class IngressService: Service {
         passwords.follow(state.head.secrets)
         (state.passwords, state.isReady) = (passwords.all, withdrawal.isPassing)
         state.takenPorts = takenPorts.among(state.tcpPorts)
-        proxy.serve(state.sites(at: Loop.wallClock, after: proxy.served))
+        let sites = state.sites(at: Loop.wallClock, after: proxy.served)
+        proxy.serve(sites)
+        requests.follow(state, sites)
     }
 
     /// The end of this process is what stops haproxy. It is started again if it still has to order.
@@ -173,7 +179,8 @@ final class IngressService: Service {
                 failure: proxy.failure ?? "", thumbprint: sites?.thumbprint ?? "",
                 certificates: sites?.certificates ?? [], unavailable: sites?.unavailable ?? [],
                 orderFailure: state.head.orderer == state.machine ? orderer.failure ?? "" : "",
-                floatingFailure: floating.failure ?? "", domainFailures: sites?.failures ?? []
+                floatingFailure: floating.failure ?? "", domainFailures: sites?.failures ?? [],
+                failing: requests.failing
             ).encoded)
         let hosts = counted(state.records.domains.count, "host")
         context.report(proxy.failure ?? (sites == nil ? "ordering for " : "serving ") + hosts)
@@ -188,6 +195,6 @@ final class IngressService: Service {
         pending.take()?.close()
         publisher.close()
         proxy.close()
-        floating.close(then: done)
+        floating.close { [self] in requests.close(isLeaving: isLeaving, then: done) }
     }
 }

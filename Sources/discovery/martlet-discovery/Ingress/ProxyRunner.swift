@@ -10,6 +10,8 @@ import NetworkModel
 /// systemd starts haproxy on request. A configuration that haproxy rejects never replaces the last one.
 final class ProxyRunner {
     var onChange: () -> Void = {}
+    /// Gets each answer to `show info`.
+    var onInfo: (String) -> Void = { _ in }
     private(set) var failure: String?
 
     private let loop: Loop
@@ -102,6 +104,7 @@ final class ProxyRunner {
 
     private func inspect() {
         ask("show info") { [self] answer in
+            onInfo(answer ?? "")
             if let worker = ProxyController.Worker(info: answer ?? "") {
                 return proceed(controller.found(worker, at: loop.now))
             }

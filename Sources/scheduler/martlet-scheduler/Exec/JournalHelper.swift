@@ -40,9 +40,15 @@ struct JournalHelper {
         guard arguments.count > 3, arguments[1] == argument else { return nil }
         let bytes = Base64.decode(arguments[3]) ?? []
         guard let ticket = try? CallTicket(decoding: bytes.span),
-            let source = source(Base64.decode(arguments[2]).flatMap(Ticket.init), ticket)
+            let key = Base64.decode(arguments[2]).flatMap(Ticket.init),
+            let source = source(key, ticket)
         else { return ExecTarget.fail("the ticket is not one for logs", 2) }
         do {
+            guard ticket.journal?.requests == nil else {
+                var helper = try RequestHelper(source, ticket, on: key.machine)
+                try helper.run()
+                return 0
+            }
             var helper = JournalHelper(
                 source: source, ticket: ticket, isUser: arguments.count > 4,
                 filter: try LogFilter(ticket), journal: try SystemJournal(follows: ticket.follow))
@@ -53,9 +59,9 @@ struct JournalHelper {
         }
     }
 
-    private static func source(_ key: Ticket?, _ ticket: CallTicket) -> LogSource? {
-        if case .journal(let unit)? = key?.purpose { return .unit(unit) }
-        guard case .namespaceJournal(let namespace)? = key?.purpose else { return nil }
+    private static func source(_ key: Ticket, _ ticket: CallTicket) -> LogSource? {
+        if case .journal(let unit) = key.purpose { return .unit(unit) }
+        guard case .namespaceJournal(let namespace) = key.purpose else { return nil }
         return .namespace(namespace, services: ticket.journal?.services ?? [])
     }
 

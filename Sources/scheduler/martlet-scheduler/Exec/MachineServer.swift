@@ -1,3 +1,4 @@
+import AccessLog
 import Base
 import Client
 import Daemon
@@ -168,8 +169,22 @@ final class MachineServer {
         guard server.security == nil || connection.certificate?.isForUnitsOnly == false else {
             return reject(connection, header, .notPermitted, "usage needs a user's certificate")
         }
-        guard let usage else { return answer(MachineUsage()) }
-        usage.report(wanted) { answer($0) }
+        let domains =
+            wanted.withDomains ? recentRequests(under: wanted.prefix, for: connection) : []
+        guard let usage else { return answer(MachineUsage(domains: domains)) }
+        usage.report(wanted) { answer(MachineUsage(units: $0.units, domains: domains)) }
+    }
+
+    /// A user's certificate does not say which projects are its own, so only the dashboard gets these.
+    private func recentRequests(under prefix: String, for connection: Connection) -> [DomainTraffic]
+    {
+        let certificate = connection.certificate
+        guard
+            server.security == nil || certificate?.memberName != nil
+                || certificate?.commonName == "root",
+            let traffic = MachineTraffic.ofThisMachine
+        else { return [] }
+        return TrafficReport.recent(traffic, under: prefix, at: Loop.wallClock)
     }
 
     private func probe(

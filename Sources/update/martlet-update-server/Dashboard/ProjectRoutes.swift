@@ -49,7 +49,8 @@ struct ProjectRoutes {
     /// The server asks with its own certificate, since a password opens no machine's port.
     private func usage() throws(Refusal) {
         let minutes = UInt32(clamping: request.number("minutes") ?? 0)
-        let wanted = UsageRequest(prefix: name + ":", minutes: minutes, stepMinutes: 1)
+        let wanted = UsageRequest(
+            prefix: name + ":", minutes: minutes, stepMinutes: 1, withDomains: true)
         try operations.run("stats", as: session, then: exchange.answer) { _, then in
             operations.own(for: session).usage(wanted, in: view.cluster) {
                 then(.success($0.json(withHistory: minutes > 0)))
