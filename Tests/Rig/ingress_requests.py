@@ -78,7 +78,7 @@ def test_the_requests_of_all_machines_are_merged_without_their_queries():
     assert [row["path"] for row in logged("till.test", "--since", rows[1]["time"])] == ["/broken", "/closed"]
     assert [row["path"] for row in logged("till.test/first")] == ["/first"]
     for name in ("n1", "n2"):
-        assert "planted" not in sh(name, "cat /var/lib/martlet/ingress/requests/*")
+        assert "planted" not in sh(name, "cat /var/lib/martlet/requests/*")
         assert "/first" not in sh(name, "journalctl --unit 'martlet-*'")
 
 
@@ -140,7 +140,7 @@ def test_haproxy_never_waits_for_the_log_and_a_loss_is_told():
 
 @needs(test_the_requests_of_all_machines_are_merged_without_their_queries)
 def test_a_full_log_loses_the_oldest_files_of_the_largest_project():
-    folder = "/var/lib/martlet/ingress/requests"
+    folder = "/var/lib/martlet/requests"
     sh("n2", f"cd {folder}; truncate --size 1M $(seq --format served-of-gone@%g.log 140); systemctl restart {DAEMON}")
     until("the first are deleted", lambda: "gone@13.log" not in sh("n2", f"ls {folder}"))
     assert 120 < len(sh("n2", f"ls {folder}/served-of-gone@*; rm {folder}/served-of-gone@*").split()) < 128

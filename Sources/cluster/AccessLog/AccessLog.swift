@@ -24,5 +24,5 @@ package enum AccessLog {
     /// A `MachineTraffic`.
     package static let trafficFile = "/run/martlet-requests/traffic"
     /// It holds the `RequestFile`s.
-    package static let folder = "/var/lib/martlet/ingress/requests"
+    package static let folder = "/var/lib/martlet/requests"
 }

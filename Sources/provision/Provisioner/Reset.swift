@@ -18,7 +18,7 @@ extension Provisioner {
     private static let identityFiles =
         [Paths.clusterSettings, Records.directory + "/join", Records.directory + "/removed"]
         + ["worker", "pki/machine.crt", "pki/machine.key"].map { "/etc/martlet/" + $0 }
-        + ["store", "keys"].map { "/var/lib/martlet/" + $0 }
+        + ["store", "keys", "requests"].map { "/var/lib/martlet/" + $0 }
         + [ContainerNetwork.keyFile, ContainerNetwork.subnetFile, ContainerNetwork.recordsFile]
         + [ContainerNetwork.lastSubnetFile, IngressHost.stateFolder]
         + [ContainerNetwork.firewallFile, ContainerNetwork.isolatedFile]

@@ -18,7 +18,6 @@ final class RequestReceiver: Sendable {
     private static let batch = 512
 
     init() throws(FileError) {
-        try SmallFile.makeFolder(AccessLog.folder, mode: 0o750)
         socket = try Datagram.listen(at: AccessLog.socket, mode: 0o666)
     }
 
