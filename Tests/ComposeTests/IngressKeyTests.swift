@@ -14,7 +14,7 @@ import UnitFiles
         ),
         (
             "x-martlet: {ports: [53/udp, {target: 25, proxy_protocol: true}]}",
-            "Port=25 | Check=tcp | IngressPort=25 proxy-protocol=true | Protocol=udp | IngressPort=53"
+            "Port=25 | Check=tcp | CheckInterval=5s | IngressPort=25 proxy-protocol=true | Protocol=udp | IngressPort=53"
         ),
     ])
     func aKeyBecomesSettings(keys: String, lines: String) throws {
@@ -24,7 +24,9 @@ import UnitFiles
     @Test(arguments: [
         ("domains: [{domain: a.org, stripprefix: true}]", "did you mean 'strip_prefix'?"),
         ("domains: [{domain: a.org, rate_limit: 10}]", "invalid value '10' for 'rate_limit'"),
-        ("domains: [{domain: a.org, allow: []}]", "at least one address"),
+        ("domains: [{domain: a.org, allow: []}]", "'allow' is empty"),
+        ("domains: [{domain: a.org, password: }]", "'password' is empty"),
+        ("ports: [{target: 25, allow: }]", "'allow' is empty"),
         ("domains: [{domain: a.org, redirect: 'b.org sticky=yes'}]", "invalid value"),
         ("domains: [{domain: a.org, password: staff}]", "'staff' is not defined"),
         ("ports: ['127.0.0.1:25:25']", "without an address or a range"),
@@ -44,6 +46,17 @@ import UnitFiles
         let unit = try converted.unit()
         #expect(converted.project.secrets.map(\.name) == ["staff"])
         #expect(UnitFile(unit.text).neededSecrets(of: unit.name) == ["staff.2"])
+    }
+
+    @Test func aFileOfHashesIsRefusedBeforeItClosesTheDomain() {
+        let message = refusal {
+            let converted = try Converted(
+                web: "x-martlet: {domains: [{domain: a.org, password: staff}]}",
+                "secrets: {staff: {file: staff.txt}}", files: ["staff.txt": "me:$apr1$x$y"])
+            _ = try converted.project.content(of: converted.project.secrets[0])
+            return converted
+        }
+        #expect(message.hasPrefix("compose.yaml:3: the secret 'staff' has a hash on line 1"))
     }
 
     @Test(arguments: [
@@ -74,8 +87,8 @@ import UnitFiles
             [
                 "http.routers.a.rule=Host(`a.org`)", "http.routers.b.rule=Host(`a.org`)",
                 "http.routers.b.middlewares=auth", "http.middlewares.auth.basicauth.users=me:x",
-                "tcp.services.ssh.loadbalancer.server.port=2222",
-            ], #"{domains: [{domain: a.org, password: SECRET}], ports: ["2222:2222"]}"#, ""
+                "tcp.services.ssh.loadbalancer.server.port=22",
+            ], #"{domains: [{domain: a.org, password: SECRET}], ports: ["2222:22"]}"#, ""
         ),
     ])
     func traefiksLabelsGetTheLinesToWrite(labels: [String], options: String, rest: String) throws {

@@ -24,7 +24,7 @@ struct PortTests {
         let text = ProxyConfig(cluster.sites, after: nil).text
         #expect(ProxyConfig.ports(in: text) == [2222] && text.contains(" 10.0.0.1:80 "))
         #expect(cluster.view.network.ingress?.ports.map(\.name) == ["2222/tcp"])
-        #expect(cluster.view.ingress.hosts == [])
+        #expect(cluster.view.ingress.hosts == [] && !text.contains(" check inter "))
         #expect(!cluster.keys.keys.contains { $0.starts(with: SystemKeys.domains) })
         cluster.serve()
         #expect(serving == [.served])

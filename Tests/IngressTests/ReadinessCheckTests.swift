@@ -3,22 +3,21 @@ import Ingress
 import Testing
 
 struct ReadinessCheckTests {
-    /// The seconds for which a shutdown is held. Each balancer asks at its interval.
-    private func wait(intervals: [Int], hasOthers: Bool = true, isSilent: Bool = false) -> Int {
+    /// The seconds for which a shutdown is held while haproxy has this table.
+    private func wait(_ table: String?, hasOthers: Bool = true) -> Int {
         var check = ReadinessCheck()
         check.shutdownBegins(hasOthers: hasOthers, at: .zero)
         return (0...999).first { second in
-            let rows = intervals.map { "0x1: key=::1 use=0 exp=9 shard=0 gpc0=\(second / $0)\n" }
-            let table = "# table: ready, type: ipv6, size:256\n" + rows.joined()
-            check.advance(table: isSilent ? nil : table, at: .zero + .seconds(UInt64(second)))
+            check.advance(table: table, at: .zero + .seconds(UInt64(second)))
             return !check.holdsShutdown
         } ?? .max
     }
 
-    @Test func aShutdownWaitsForTheSlowestBalancerAndForNobodyElse() {
-        #expect(wait(intervals: []) == 0 && wait(intervals: [15], hasOthers: false) == 0)
-        #expect(wait(intervals: [1]) == 8 && wait(intervals: [2, 30]) == 95)
-        #expect(wait(intervals: [500]) == 120 && wait(intervals: [1], isSilent: true) == 120)
+    @Test func aShutdownWaitsOnlyIfABalancerMayHaveAnotherMachine() {
+        let unasked = "# table: ready, type: integer, size:16, used:0\n"
+        let asked = unasked + "0x1: key=1 use=0 exp=9 shard=0\n"
+        #expect(wait(unasked) == 0 && wait(asked, hasOthers: false) == 0)
+        #expect(wait(asked) == 65 && wait(nil) == 65)
     }
 
     @Test func theCheckPassesAgainIfNoShutdownFollows() {

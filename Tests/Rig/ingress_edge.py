@@ -262,19 +262,16 @@ def test_a_worker_asks_for_the_password_after_a_reboot_without_the_store():
     await_health()
 
 
-def test_the_check_fails_three_times_before_a_shutdown_goes_on():
-    check, answers = "any.test/.martlet/ready", []
+def test_the_check_fails_and_holds_a_shutdown_only_if_somebody_asks_it():
+    """Tests/Soak/balancers.py waits for the end."""
+    check, state = "any.test/.martlet/ready", "systemctl show -P ActiveState martlet-withdraw"
     assert get(check, at=N2) == get(check, at=N2, scheme="https") == "ready\n 200"
     sh("n2", "systemctl stop --no-block martlet-withdraw")
     until("the check fails", lambda: status(check, at=N2) == "503")
-    assert sh("n2", "systemctl show -P ActiveState martlet-withdraw") == "deactivating"
-
-    def has_stopped():
-        answers.append((status(check, at=N2), status("edge.test/", at=N2)))
-        return sh("n2", "systemctl show -P ActiveState martlet-withdraw") == "inactive"
-
-    until("the shutdown may go on", has_stopped)
-    assert set(answers) == {("503", "200")} and len(answers) >= 2, answers
+    sh("n1", "timeout 30 systemctl stop martlet-withdraw")
+    assert sh("n2", state) == "deactivating" and status("edge.test/", at=N2) == "200"
+    sh("n2", "systemctl stop martlet-discovery@ingress")
+    until("the wait ends with the daemon", lambda: sh("n2", state) == "inactive")
 
 
 main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

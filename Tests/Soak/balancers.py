@@ -1,7 +1,7 @@
 """The sample application behind three load balancers at once, which are haproxy on the bridge. The tests run in order.
 
 One passes TCP on, one adds the PROXY protocol, and one ends TLS and redirects port 80, as a CDN does. None of them
-repeats a request, or tries another machine after a refused connection.
+repeats a request, or tries another machine after a refused connection. The second checks as seldom as a cloud's does.
 """
 
 import collections
@@ -46,7 +46,7 @@ def configuration(mode, balancer):
         lines = ["mode http", source, f"bind {balancer.front}:80", f"bind {balancer.front}:443 ssl crt {CERTIFICATE}"]
         lines += ["option forwardfor", "http-request redirect prefix https://%[hdr(host),field(1,:)] unless { ssl_fc }"]
         return section("web", [*lines, "http-request set-header X-Forwarded-Proto https"], 80)
-    options = "send-proxy-v2 check-send-proxy" if mode == "proxy" else ""
+    options = "send-proxy-v2 check-send-proxy inter 15s downinter 2s rise 1" if mode == "proxy" else ""
     return "".join(
         section(port, ["mode tcp", source, f"bind {balancer.front}:{port}"], port, options) for port in (80, 443)
     )

@@ -11,6 +11,7 @@ from application import machines
 from compose_program import PROJECT, Program, ask, begin, compose, fail_to_deploy, finish, get, publish, replace
 from compose_program import services
 from image_nodes import main, needs, rig, until
+from nodes import throughout
 from releases import FOLDER, martlet
 
 API = "http://git.test/api/v1"
@@ -80,6 +81,14 @@ def test_it_is_installed():
         assert ask(f"{API}/user/{path}", "--header", f"Authorization: token {token}", "--json", json.dumps(body))
     push_a_commit()
     SERVER.start_client("--token", token)
+
+
+@needs(test_it_is_installed)
+def test_the_clusters_checks_do_not_make_ssh_shut_out_its_clients():
+    def is_served():
+        return all(git("ls-remote", f"ssh://git@{address}:222/soak/notes.git") for address in machines().values())
+
+    throughout("every machine serves SSH", is_served, 60)
 
 
 @needs(test_it_is_installed)

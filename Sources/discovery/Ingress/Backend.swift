@@ -69,6 +69,8 @@ struct Backend: Equatable {
             + section("backend \(name).write", rules + own + servers)
     }
 
+    /// It has no checks, because OpenSSH and others shut out an address that keeps connecting without
+    /// logging in. A connection that fails is made to another instance.
     private var forwarding: [String] {
         let timeout = options.timeoutSeconds.map { ["timeout tunnel \($0)s"] } ?? []
         let refusal =
@@ -76,7 +78,7 @@ struct Backend: Equatable {
             ? ["tcp-request content reject"]
             : allowed.map { ["tcp-request content reject unless { src -f \($0.path) }"] } ?? []
         return ["mode tcp"] + timeout + refusal
-            + [Backend.checks + (options.isOn(.proxyProtocol) ? " send-proxy-v2" : "")]
+            + (options.isOn(.proxyProtocol) ? ["default-server send-proxy-v2"] : [])
     }
 
     /// A service's own certificate has no name that could be checked. The tunnel protects the way.

@@ -18,7 +18,7 @@
 package import Base
 package import HostNetwork
 package import NetworkModel
-internal import ServiceRegistration
+package import ServiceRegistration
 internal import UnitFiles
 package import Wire
 

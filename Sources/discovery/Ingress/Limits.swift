@@ -21,15 +21,12 @@ enum Limits {
     static let connectionsOfClient = 8_000
     /// So many addresses of `X-Forwarded-For` are read.
     static let proxiesInFront = 4
-    /// The lines of a secret with passwords, and the bytes of one.
-    static let logins = 1_000
-    static let login = 512
     /// Whoever has not asked the readiness check for so long is no load balancer.
     static let checkIntervalSeconds = 40
-    /// A shutdown waits until each balancer has had so many failures, and a little longer.
-    static let failedChecks = 3
-    static let afterFailedChecks = Instant.Span.seconds(5)
-    static let withdrawal = Instant.Span.seconds(120)
+    /// A shutdown waits so long for load balancers. The slowest defaults of the clouds take a minute.
+    static let withdrawal = Instant.Span.seconds(65)
+    /// The check passes again if the machine is still up so much later.
+    static let shutdown = Instant.Span.seconds(120)
     /// The floating address is announced so many times, a second apart.
     static let announcements = 3
 }

@@ -2,15 +2,14 @@ package import Base
 
 /// The path that a load balancer asks, and the wait for its askers before the machine shuts down.
 ///
-/// haproxy remembers who has asked lately, and how many failures each has had since its last success.
+/// haproxy remembers whether anybody has asked lately. The wait is fixed, because failures cannot be
+/// counted for each balancer: several may share an address, and a PROXY header may name none.
 package struct ReadinessCheck: Equatable, Sendable {
     package enum Phase: Equatable, Sendable {
         /// → `failing` when the machine is about to shut down.
         case passing
-        /// → `noticed` when every balancer has had its failures, → `over` without any, or in the end.
+        /// → `over` when balancers have had time to notice, or at once if there is none.
         case failing(since: Instant)
-        /// → `over` when the last requests have had time to arrive.
-        case noticed(at: Instant)
         /// The shutdown may go on. → `passing` if none follows.
         case over(at: Instant)
     }
@@ -30,10 +29,10 @@ package struct ReadinessCheck: Equatable, Sendable {
         return section(
             "backend \(backend)",
             [
-                "stick-table type ipv6 size 256 expire \(Limits.checkIntervalSeconds)s store gpc0 peers reload",
-                "http-request set-log-level silent", "http-request track-sc1 src",
-                "\(answer) 200 string \"ready\\n\" if { nbsrv gt 0 } { sc1_clr_gpc0 ge 0 }",
-                "http-request sc-inc-gpc0(1)", "\(answer) 503 string \"shutting down\\n\"",
+                "stick-table type integer size 16 expire \(Limits.checkIntervalSeconds)s peers reload",
+                "http-request set-log-level silent", "http-request track-sc1 int(1)",
+                "\(answer) 200 string \"ready\\n\" if { nbsrv gt 0 }",
+                "\(answer) 503 string \"shutting down\\n\"",
                 "server s0 127.0.0.1:1" + (isPassing ? "" : " disabled"),
             ])
     }
@@ -42,7 +41,7 @@ package struct ReadinessCheck: Equatable, Sendable {
 
     package var holdsShutdown: Bool {
         switch phase {
-        case .failing, .noticed: true
+        case .failing: true
         case .passing, .over: false
         }
     }
@@ -57,23 +56,10 @@ package struct ReadinessCheck: Equatable, Sendable {
         switch phase {
         case .passing: break
         case .failing(let since):
-            let failures = table.flatMap(ReadinessCheck.failures)
-            if failures == [] || now.since(since) >= Limits.withdrawal {
-                phase = .over(at: now)
-            } else if failures?.allSatisfy({ $0 >= Limits.failedChecks }) == true {
-                phase = .noticed(at: now)
-            }
-        case .noticed(let time):
-            if now.since(time) >= Limits.afterFailedChecks { phase = .over(at: now) }
+            let isUnasked = table.map { $0.hasPrefix("# table:") && !$0.contains(" key=") } == true
+            if isUnasked || now.since(since) >= Limits.withdrawal { phase = .over(at: now) }
         case .over(let time):
-            if now.since(time) >= Limits.withdrawal { phase = .passing }
+            if now.since(time) >= Limits.shutdown { phase = .passing }
         }
-    }
-
-    /// One number for each address, from lines that end in "gpc0=3".
-    private static func failures(in table: String) -> [Int]? {
-        guard table.hasPrefix("# table:") else { return nil }
-        return table.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("gpc0=") }
-            .compactMap { Int($0.dropFirst("gpc0=".count)) }
     }
 }

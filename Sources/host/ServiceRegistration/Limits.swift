@@ -27,4 +27,7 @@ package enum Limits {
     package static let tags = 32
     package static let labels = 64
     package static let value = 1_024
+    /// The lines of a secret with a domain's passwords, and the bytes of one.
+    static let logins = 1_000
+    static let login = 512
 }

@@ -1,4 +1,5 @@
 package import Base
+internal import ServiceRegistration
 
 /// A Compose project that has been read: its files merged, and its profiles applied.
 package struct ComposeProject {
@@ -113,7 +114,17 @@ package struct ComposeProject {
 
     /// Reads a secret's value. Nil for an external one.
     package func content(of secret: ComposeSecret) throws(ComposeError) -> [UInt8]? {
-        try ComposeError.catching { try secret.source.content(limit: Limits.secret, workstation) }
+        try ComposeError.catching {
+            let value = try secret.source.content(limit: Limits.secret, workstation)
+            // The ingress would close the domain, which no health check of the deployment notices.
+            let names = try active.flatMap(\.options.domains).compactMap(\.password)
+                .map { try FileSource($0, in: self).name }
+            if let value, names.contains(secret.name), case .unusable(let reason) = Passwords(value)
+            {
+                throw secret.source.place.error("the secret '\(secret.name)' \(reason)")
+            }
+            return value
+        }
     }
 
     /// The services and their resources after interpolation and merging, in their long forms.

@@ -69,11 +69,14 @@ extension MartletOptions {
     }
 
     private static func words(of node: Node, _ names: [DomainOptions.Name]) throws -> [String] {
-        try names.flatMap { name -> [String] in
+        // An empty restriction would admit everybody.
+        for (key, value) in node.mapping?.entries ?? []
+        where ["password", "allow"].contains(key) && (value.isNull || value.list?.isEmpty == true) {
+            throw value.error("'\(key)' is empty; give it a value, or remove it to admit everybody")
+        }
+        return try names.flatMap { name -> [String] in
             guard let value = node[name.composeKey] else { return [] }
             let items = name == .allow ? value.list ?? [value] : [value]
-            // No option at all would admit everybody.
-            guard !items.isEmpty else { throw value.invalid(expected: "at least one address") }
             return try items.map { item in
                 let word = "\(name.rawValue)=\(try item.text())"
                 do throws(ServiceDomain.Invalid) {

@@ -2,8 +2,8 @@ import Base
 import Client
 import Daemon
 import EventLoop
-import Ingress
 import NetworkModel
+import ServiceRegistration
 import Wire
 
 /// Follows the secrets that hold the domains' passwords, and saves them for a start without the store.

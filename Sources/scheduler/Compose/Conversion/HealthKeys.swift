@@ -203,7 +203,9 @@ extension ServiceConverter {
         if let name { add(section, "Name", name, node) }
         add(section, "Port", port.map { "\($0)" } ?? "none", node)
         add(section, "Check", check, node)
-        if check == "tcp" { add(section, "CheckInterval", "1s", node) }
+        // OpenSSH shuts out an address that connects every second without logging in.
+        let isForwarded = port.map(isIngressTarget) == true
+        if check == "tcp" { add(section, "CheckInterval", isForwarded ? "5s" : "1s", node) }
         add(section, "Drain", "1s", node)
     }
 }

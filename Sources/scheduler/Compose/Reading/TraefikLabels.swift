@@ -28,7 +28,10 @@ struct TraefikLabels {
             if name.hasPrefix("http.") {
                 add(router: String(name.dropLast("rule".count)), rule: text)
             } else {
-                ports.append("\"\(text):\(text)\(name.hasPrefix("udp.") ? "/udp" : "")\"")
+                // The machines' own SSH server has port 22.
+                ports.append(
+                    "\"\(text == "22" ? "2222" : text):\(text)\(name.hasPrefix("udp.") ? "/udp" : "")\""
+                )
             }
         }
     }
