@@ -79,16 +79,12 @@ package struct DomainOptions: Hashable, Sendable {
         values[.rateLimit].flatMap(DomainOptions.rate)
     }
 
-    /// As in systemd, a bare number is seconds.
+    /// Nil unless it is a whole number of seconds.
     fileprivate static func seconds(_ text: String) -> UInt64? {
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let units: [Substring: UInt64] = [
-            "": 1, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400,
-        ]
-        guard let count = UInt32(digits), let unit = units[text.dropFirst(digits.count)] else {
-            return nil
+        Instant.Span(option: text).flatMap { span in
+            let seconds = span.nanoseconds / 1_000_000_000
+            return span == .seconds(seconds) ? seconds : nil
         }
-        return UInt64(count) * unit
     }
 
     fileprivate static func rate(_ text: String) -> (requests: UInt32, seconds: UInt64)? {

@@ -161,18 +161,8 @@ package struct ServiceOption: Sendable {
         UInt32(text).flatMap { range.contains($0) ? $0 : nil }
     }
 
-    /// Parses a duration. As in systemd, a bare number is seconds.
     private static func duration(_ text: String, atLeast least: Instant.Span) -> Instant.Span? {
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let units: [Substring: UInt64] = [
-            "ms": 1, "": 1_000, "s": 1_000, "sec": 1_000, "m": 60_000, "min": 60_000,
-            "h": 3_600_000,
-        ]
-        guard let count = UInt32(digits), let unit = units[text.dropFirst(digits.count)] else {
-            return nil
-        }
-        let span = Instant.Span.milliseconds(UInt64(count) * unit)
-        return span >= least && span <= Limits.longestTime ? span : nil
+        Instant.Span(option: text).flatMap { $0 >= least && $0 <= Limits.longestTime ? $0 : nil }
     }
 }
 
