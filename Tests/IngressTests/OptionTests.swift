@@ -79,13 +79,13 @@ struct OptionTests {
         cluster.submit("shop:web.service", "a.test password=staff.1")
         var state = cluster.state()
         #expect(text(state).contains("this domain is unavailable"))
-        state.passwords["shop:staff.1"] = Passwords(Array("me:one".utf8))
+        state.secrets.set("shop:staff.1", Array("me:one".utf8))
         let served = state.sites(at: IngressCluster.start)
         cluster.submit("shop:web.service", "a.test password=staff.2")
         state = cluster.state()
         #expect(text(state, after: served).contains("bWU6b25l\n"))
         #expect(state.sites(at: .zero, after: served).generation < state.head.generation)
-        state.passwords["shop:staff.2"] = Passwords(nil)
+        state.secrets.set("shop:staff.2", nil)
         #expect(text(state, after: served).contains("this domain is unavailable"))
         #expect(
             state.sites(at: .zero).failures.map(\.reason) == [

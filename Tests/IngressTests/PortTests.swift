@@ -65,6 +65,18 @@ struct PortTests {
             serving == [.failed("'m2' cannot serve it: another program or a unit has port 2222")])
     }
 
+    @Test func aPortIsTakenUnlessTheRunningProxyWasGivenIt() {
+        var ports = TakenPorts(config: ProxyConfig(cluster.sites, after: nil).text)
+        #expect(ports.among([25, 2222], listening: [25, 2222], isProxyRunning: true) == [25])
+        #expect(ports.among([25, 2222], listening: [25, 2222], isProxyRunning: true) == [25])
+        // The other program ends, and haproxy takes the port.
+        #expect(ports.among([25, 2222], listening: [2222], isProxyRunning: true) == [])
+        #expect(ports.among([25, 2222], listening: [25, 2222], isProxyRunning: true) == [])
+        // Another program has taken a port while haproxy was down, and keeps it.
+        #expect(ports.among([25, 2222], listening: [2222], isProxyRunning: false) == [2222])
+        #expect(ports.among([25, 2222], listening: [25, 2222], isProxyRunning: true) == [2222])
+    }
+
     @Test mutating func udpNeedsTheContainerNetwork() {
         cluster.submit("dns.service", "\nIngressPort=53\nProtocol=udp")
         #expect(cluster.sites.failures.map(\.domain) == ["53/udp"])

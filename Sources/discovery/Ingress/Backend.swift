@@ -34,7 +34,7 @@ struct Backend: Equatable {
 
     private var options: DomainOptions { policy.options }
     var files: [ProxyFile] { [allowed, logins].compactMap { $0 } }
-    /// The names of its sections that have servers.
+    /// The names of its sections.
     var names: [String] { policy.isPort ? [name] : [name, name + ".write"] }
 
     /// What only a reload can change. Its name stands for its options.

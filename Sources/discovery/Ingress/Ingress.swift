@@ -3,6 +3,7 @@
 /// - `IngressState` holds the records, and `SiteSelection` chooses the sites and their instances.
 /// - `ProxyConfig` renders haproxy's files from `Listeners`, `HTTPFrontend` and `Backend`, and the
 ///   commands that change its instances.
+/// - `PasswordSecrets` and `TakenPorts` decide which passwords and ports can be served.
 /// - `ReadinessCheck` decides how long a shutdown waits for load balancers.
 /// - `CertificateOrders` decides what the ordering machine does next.
 /// - `FloatingAddress` decides when this machine takes, keeps and gives up that address.
@@ -18,7 +19,7 @@
 package import Base
 package import HostNetwork
 package import NetworkModel
-package import ServiceRegistration
+internal import ServiceRegistration
 internal import UnitFiles
 package import Wire
 
@@ -31,8 +32,7 @@ package struct IngressState: Sendable {
     /// This machine's own addresses.
     package var addresses: [String] = []
     package var hasIPv6 = true
-    /// By the secret's name. One that has yet to be read is missing.
-    package var passwords: [String: Passwords] = [:]
+    package var secrets = PasswordSecrets()
     /// Those of `tcpPorts` on which another program listens.
     package var takenPorts: Set<UInt16> = []
     package var isReady = true

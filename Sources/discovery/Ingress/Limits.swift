@@ -21,6 +21,8 @@ enum Limits {
     static let connectionsOfClient = 8_000
     /// So many addresses of `X-Forwarded-For` are read.
     static let proxiesInFront = 4
+    /// A worker gets the right to read a secret moments after the plan names it.
+    static let secretWait = Instant.Span.seconds(20)
     /// Whoever has not asked the readiness check for so long is no load balancer.
     static let checkIntervalSeconds = 40
     /// A shutdown waits so long for load balancers. The slowest defaults of the clouds take a minute.

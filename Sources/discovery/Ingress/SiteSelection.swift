@@ -12,11 +12,13 @@ struct SiteSelection {
     private let state: IngressState
     private let previous: Sites?
     private let lost: [ServiceID: [Instance]]
+    private let passwords: [String: Passwords]
     /// The oldest change that is not served yet, because its secret has yet to be read.
     private var awaited = UInt64.max
 
     init(_ state: IngressState, previous: Sites?, at now: Instant) {
         (self.state, self.previous, lost) = (state, previous, state.network.lostInstances)
+        passwords = state.secrets.passwords(at: now)
         let records = state.records
         sites = Sites(listeners: SiteSelection.listeners(state))
         sites.trustedProxies = records.settings.trustedProxies.prefix(IngressLimits.trustedProxies)
@@ -129,7 +131,7 @@ struct SiteSelection {
         }
         policy.options = options
         let secret = options.secret(in: record.namespace)
-        switch secret.flatMap({ state.passwords[$0] }) {
+        switch secret.flatMap({ passwords[$0] }) {
         case .logins(let logins): policy.logins = logins
         case .unusable(let reason): fail(domain, "the secret '\(secret ?? "")' \(reason)")
         case nil where secret != nil:

@@ -10,16 +10,18 @@ import NetworkModel
 import TLS
 import Wire
 
-/// Writes haproxy's files, and saves the records and the keys for a start without the store.
+/// Writes haproxy's files, and saves the records, keys and passwords for a start without the store.
 final class IngressFiles {
     private let log: Log
     private var certificates: [String: ServerCertificate] = [:]
     private var savedRecords: SavedRecords?
+    private var savedPasswords = SavedRecords()
     private var areKeysSaved = false
     private var localStamp: FileStamp?
     private var isFailing = false
 
     private static let keysFile = IngressHost.stateFolder + "/keys"
+    private static let passwordsFile = IngressHost.stateFolder + "/passwords"
     /// martlet-haproxy.path waits for it.
     private static let startFile = "/run/martlet-ingress/.configured"
 
@@ -32,6 +34,8 @@ final class IngressFiles {
 
     /// False if nothing was saved.
     func load(into state: inout IngressState) -> Bool {
+        savedPasswords = NetworkFiles.records(at: IngressFiles.passwordsFile) ?? SavedRecords()
+        state.secrets.restore(savedPasswords)
         guard let keys = NetworkFiles.records(at: IngressFiles.keysFile),
             let saved = NetworkFiles.records(at: IngressHost.recordsFile)
         else { return false }
@@ -39,6 +43,12 @@ final class IngressFiles {
         for record in saved.records { state.apply(record.key, record.value) }
         (savedRecords, areKeysSaved) = (saved, true)
         return true
+    }
+
+    /// haproxy's configuration as the last process has left it.
+    var lastConfig: String {
+        let text = (try? SmallFile.read(ProxyConfig.path, limit: 64 << 20)) ?? []
+        return String(decoding: text, as: UTF8.self)
     }
 
     func receive(keys notice: Replica.Notice) {
@@ -87,6 +97,11 @@ final class IngressFiles {
                 try SmallFile.replace(
                     IngressFiles.keysFile, SavedRecords(records: keys).encoded, mode: 0o600)
                 areKeysSaved = true
+            }
+            let passwords = state.secrets.saved
+            if passwords != savedPasswords {
+                try SmallFile.replace(IngressFiles.passwordsFile, passwords.encoded, mode: 0o600)
+                savedPasswords = passwords
             }
             let records = state.saved
             if records != savedRecords {
@@ -138,7 +153,7 @@ final class IngressFiles {
     func removeAll() {
         for path in [
             IngressFiles.startFile, ProxyConfig.path, IngressFiles.keysFile,
-            IngressHost.recordsFile,
+            IngressFiles.passwordsFile, IngressHost.recordsFile,
         ] {
             try? SmallFile.remove(path)
         }

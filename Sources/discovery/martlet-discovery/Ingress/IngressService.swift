@@ -21,14 +21,14 @@ final class IngressService: Service {
     private let proxy: ProxyRunner
     private let orderer: CertificateOrderer
     private let floating: FloatingAddressHolder
-    private let passwords: PasswordSecrets
     private let withdrawal: Withdrawal
-    private var takenPorts = TakenPorts()
+    private var takenPorts: TakenPorts
     private let requests: RequestMonitor
     private let publisher: StatusPublisher
     private let client: Client
     private var state: IngressState
     private var replicas: [[UInt8]: Replica] = [:]
+    private var secrets: [String: Replica] = [:]
     private var unread: Set<[UInt8]> = []
     private var stale: Set<[UInt8]> = []
     private var timer: Timer?
@@ -54,7 +54,7 @@ final class IngressService: Service {
         proxy = ProxyRunner(on: context.loop, files, context.log)
         orderer = CertificateOrderer(client, context.log)
         floating = FloatingAddressHolder(client, machine: machine, context.log)
-        passwords = PasswordSecrets(client)
+        takenPorts = TakenPorts(config: files.lastConfig)
         withdrawal = Withdrawal(on: context.loop, proxy, context.log)
         requests = RequestMonitor(on: context.loop, context.log)
         publisher = StatusPublisher(
@@ -63,7 +63,6 @@ final class IngressService: Service {
         timer = Timer(on: context.loop) { [weak self] _ in self?.tick() }
         timer?.start(every: IngressService.interval)
         proxy.onChange = { [weak self] in self?.publish() }
-        passwords.onChange = { [weak self] in self?.reconcileSoon() }
         proxy.onInfo = requests.read
         for prefix in NetworkRecords.prefixes + [SystemKeys.ingress, SystemKeys.ingressKeys] {
             follow(prefix)
@@ -111,7 +110,6 @@ final class IngressService: Service {
         proxy.check()
         requests.tick()
         if hasSavedState || unread.isEmpty { files.save(state) }
-        passwords.save()
         floating.tick(
             address: proxy.served == nil ? "" : state.records.settings.floatingAddress,
             holder: state.records.floatingHolder)
@@ -128,9 +126,13 @@ final class IngressService: Service {
             hasRecords || hasSavedState && ticks >= IngressService.startupWait
         else { return }
         files.refresh(&state)
-        passwords.follow(state.head.secrets)
-        (state.passwords, state.isReady) = (passwords.all, withdrawal.isPassing)
-        state.takenPorts = takenPorts.among(state.tcpPorts)
+        followSecrets(state.head.secrets)
+        state.isReady = withdrawal.isPassing
+        let listening = state.tcpPorts.filter { ThisMachine.callers(at: $0) != nil }
+        // haproxy makes this socket before it listens, so this order never takes it for another program.
+        let isRunning = FileStamp(of: ProxyConfig.masterSocket) != nil
+        state.takenPorts = takenPorts.among(
+            state.tcpPorts, listening: listening, isProxyRunning: isRunning)
         let sites = state.sites(at: Loop.wallClock, after: proxy.served)
         proxy.serve(sites)
         requests.follow(state, sites)
@@ -145,8 +147,7 @@ final class IngressService: Service {
         proxy.close()
         floating.tick(address: "", holder: nil)
         files.removeAll()
-        passwords.follow([])
-        passwords.save()
+        followSecrets([])
         publisher.set(nil)
         let isStillMarked = FileStamp(of: IngressHost.wantedFile) != nil
         // Discovery removes its file within moments. Until then, systemd would start this again.
@@ -155,6 +156,22 @@ final class IngressService: Service {
         kill(getpid(), SIGTERM)
         timer?.stop()
         pending.take()?.close()
+    }
+
+    private func followSecrets(_ names: [String]) {
+        state.secrets.follow(names, at: Loop.wallClock)
+        for name in Set(secrets.keys).subtracting(names) {
+            secrets.removeValue(forKey: name)?.cancel()
+        }
+        for name in names where secrets[name] == nil {
+            secrets[name] = client.replica(SystemKeys.secrets + name.utf8, to: []) {
+                [weak self] notice in
+                guard let self else { return }
+                notice.replay(
+                    reset: { state.secrets.set(name, nil) }, apply: { state.secrets.set(name, $1) })
+                reconcileSoon()
+            }
+        }
     }
 
     /// Only the ordering machine needs them, and a worker may not read them.
@@ -188,9 +205,7 @@ final class IngressService: Service {
 
     func stop(then done: @escaping () -> Void) {
         if !isLeaving, hasSavedState || unread.isEmpty { files.save(state) }
-        for replica in replicas.values { replica.cancel() }
-        passwords.save()
-        passwords.close()
+        for replica in Array(replicas.values) + secrets.values { replica.cancel() }
         timer.take()?.close()
         pending.take()?.close()
         publisher.close()

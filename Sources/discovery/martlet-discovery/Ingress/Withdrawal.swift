@@ -29,7 +29,8 @@ final class Withdrawal {
             }
         }
         if isRequested, !check.holdsShutdown { try? SmallFile.remove(Withdrawal.requestFile) }
-        guard !check.isPassing, !isAsking else { return }
+        guard check.holdsShutdown else { return check.advance(table: nil, at: loop.now) }
+        guard !isAsking else { return }
         isAsking = true
         proxy.ask(ReadinessCheck.question) { [self] table in
             isAsking = false
