@@ -10,7 +10,7 @@ import acme
 from clusters import TWO_WITH_REGISTRY
 from container_images import PROBE, save
 from image_nodes import main, reboot, rig, slow, until, write
-from ingress_sites import FILES, unit
+from ingress_sites import FILES, SERVER, unit
 from network_checks import await_health
 from releases import FOLDER, martlet, query, sh
 
@@ -160,6 +160,18 @@ def test_a_client_is_limited_and_stays_with_its_instance():
 
 def test_the_service_speaks_http2():
     assert [get(f"{host}.test/", "-H", "Echo: version") for host in ("h2", "edge")] == ["2.0 200", "1.1 200"]
+
+
+@slow
+def test_the_service_speaks_https_and_the_client_ipv6():
+    write("n1", "/opt/own.pem", acme.self_signed(FOLDER / "own.pem", "DNS:other.test").read_text())
+    write("n1", "/opt/tls.cfg", SERVER.replace('PORT}"', 'PORT}" ssl crt /opt/own.pem alpn h2,http/1.1'))
+    command = "haproxy -db -f /opt/tls.cfg"
+    start("tls.service", unit("secure", "tls.test protocol=https", "[X-Martlet]\nMachineID=n1", command))
+    acme.await_domain("tls.test", "self-signed")
+    assert get("tls.test/", at=N2) == get("tls.test/", "--data", "x" * 40000, at=N2) == "secure 200"
+    assert get("tls.test/", "-H", "Echo: version", scheme="https") == "2.0 200"
+    assert "x-forwarded-for: ::1%0D" in sh("n1", "curl -sk --connect-to '::[::1]:' https://tls.test/headers")
 
 
 def test_headers_of_64_kib_pass_in_both_directions():
