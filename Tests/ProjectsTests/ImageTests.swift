@@ -1,6 +1,7 @@
 import Base
 import ClusterModel
 import ImageCatalog
+import Plans
 import Testing
 import UnitFiles
 import Wire
@@ -119,6 +120,22 @@ import Wire
         #expect(images.next(for: "db") == Self.image(3).reference)
         try cluster.deploy([service("db", Self.image(3))])
         #expect(images.next(for: "db") == nil && cluster.record?.pendingImages == [])
+    }
+
+    @Test(arguments: [false, true])
+    mutating func upKeepsTheImageOfARollback(hasDeploymentEnded: Bool) throws {
+        try deploy()
+        try pull(2)
+        try cluster.up([service("db", Self.image(2))])
+        if hasDeploymentEnded { cluster.settle() }
+        let history = DeploymentHistory(of: "shop", cluster.view)
+        let units = cluster.store[try Rollback.target(1, in: history).unitsKey]
+        let rollback = try Rollback(
+            to: 1, in: history, units: units, secrets: [], by: "ann", id: 99, at: cluster.now)
+        cluster.commit(rollback.writes)
+        #expect(cluster.settle() == .succeeded && reference == Self.image(1).reference)
+        try pull(2)
+        #expect(reference == Self.image(2).reference)
     }
 
     @Test(arguments: [false, true])

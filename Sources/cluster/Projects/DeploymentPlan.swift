@@ -117,6 +117,7 @@ package struct DeploymentPlan {
         }
         if request.origin.verb == .rollback {
             record.tags = tags.rejecting(entries, version: request.origin.target)
+            record.endWait(forTagsOf: entries.prefix(request.services.count))
         }
         if request.autoUpdated.isEmpty {
             record.volumes = request.volumes(after: view.volumeEntries(ofProject: request.project))

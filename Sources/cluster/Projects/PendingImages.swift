@@ -38,6 +38,12 @@ extension ProjectRecord {
         }
     }
 
+    /// The next `up` must not bring back the image that an operator's rollback has left.
+    mutating func endWait(forTagsOf entries: ArraySlice<DeploymentPlan.Entry>) {
+        let tags = Set(entries.compactMap { ImageName(of: $0.wanted ?? $0.stored)?.tagged })
+        pendingImages.removeAll { tags.contains(ImageName($0).tagged) }
+    }
+
     /// The new images of a failed service and of its dependencies are not tried again until the next
     /// pull. A new service has no digest to return to, and its volume may be an old one.
     mutating func rejectImages(of failed: ProjectService, _ view: ClusterView) {

@@ -216,6 +216,7 @@ final class ApplicationOperator {
         let web = rollback.target.services.first { $0.name == Role.web.rawValue }
         trial.project.webReplicas = web.map { Int($0.replicas) } ?? trial.project.webReplicas
         (deployment, switched) = (rollback.plan.record.id, nil)
+        if !rollback.writes.isEmpty { trial.registry.didRollBack() }
         world.commit(rollback.writes.compactMap(\.operation))
     }
 

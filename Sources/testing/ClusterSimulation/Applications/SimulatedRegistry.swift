@@ -33,6 +33,9 @@ final class SimulatedRegistry {
     /// An automatic update takes the place of an earlier pull.
     func didDeploy(_ build: Build) { (awaited, trial.project.current[.db]) = (nil, build) }
 
+    /// After a rollback, only another pull gives the database a new image.
+    func didRollBack() { awaited = nil }
+
     /// `martlet compose pull`.
     func pull() {
         guard let tagged else { return }
