@@ -1,6 +1,7 @@
 import Base
 import Ingress
 import Testing
+import Wire
 
 struct ReadinessCheckTests {
     /// The seconds for which a shutdown is held while haproxy has this table.
@@ -18,6 +19,15 @@ struct ReadinessCheckTests {
         let asked = unasked + "0x1: key=1 use=0 exp=9 shard=0\n"
         #expect(wait(unasked) == 0 && wait(asked, hasOthers: false) == 0)
         #expect(wait(asked) == 65 && wait(nil) == 65)
+    }
+
+    @Test(arguments: [["m1"], ["m1", "m2"]])
+    func aMachineThatHasStartedWithoutTheStoreKnowsOfTheOthers(machines: [String]) {
+        var cluster = IngressCluster(machines: machines)
+        cluster.submit("web.service", "a.test")
+        var state = IngressState(machine: "m1")
+        for record in cluster.state().saved.records { state.apply(record.key, record.value) }
+        #expect(state.isIngressMachine && state.hasOtherIngressMachines == (machines.count > 1))
     }
 
     @Test func theCheckPassesAgainIfNoShutdownFollows() {

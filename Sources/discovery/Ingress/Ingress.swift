@@ -46,9 +46,8 @@ package struct IngressState: Sendable {
     package var head: IngressHead { network.plan.ingress ?? IngressHead() }
     package var isIngressMachine: Bool { head.machines.contains(machine) }
 
-    package var hasOtherIngressMachines: Bool {
-        network.machineNames.contains { $0 != machine && head.machines.contains($0) }
-    }
+    /// One that seems to be offline counts too, because its haproxy serves without the store.
+    package var hasOtherIngressMachines: Bool { head.machines.contains { $0 != machine } }
 
     package var tcpPorts: [UInt16] {
         records.domains.keys.compactMap(ServiceDomain.port).filter { !$0.isUDP }
