@@ -4,6 +4,7 @@ The services are one Compose project, and units whose server is haproxy. The cli
 """
 
 import json
+import re
 import sys
 
 import acme
@@ -121,7 +122,18 @@ def deploy_ports(machine):
         until("UDP is answered", lambda at=address: speak(at, 53, "ping", "udp") == "ping")
 
 
+def await_tables():
+    """haproxy hands its tables on only once it has got those of its predecessor, or has waited for them."""
+
+    def has_them():
+        peers = sh("n1", "echo '@1 show peers' | ncat -U /run/martlet-haproxy/master.sock")
+        return any(int(flags, 16) & 3 == 3 for flags in re.findall(r"id=reload .*?flags=(\w+)", peers))
+
+    until("haproxy has its tables", has_them)
+
+
 def trust(ranges):
+    await_tables()
     martlet("ingress", "configure", "--trusted-proxies", ranges)
     wanted = CLIENT if acme.BRIDGE in ranges else acme.BRIDGE
     for address in (N1, N2):
@@ -167,6 +179,7 @@ def test_the_service_speaks_https_and_the_client_ipv6():
     write("n1", "/opt/own.pem", acme.self_signed(FOLDER / "own.pem", "DNS:other.test").read_text())
     write("n1", "/opt/tls.cfg", SERVER.replace('PORT}"', 'PORT}" ssl crt /opt/own.pem alpn h2,http/1.1'))
     command = "haproxy -db -f /opt/tls.cfg"
+    await_tables()
     start("tls.service", unit("secure", "tls.test protocol=https", "[X-Martlet]\nMachineID=n1", command))
     acme.await_domain("tls.test", "self-signed")
     assert get("tls.test/", at=N2) == get("tls.test/", "--data", "x" * 40000, at=N2) == "secure 200"
