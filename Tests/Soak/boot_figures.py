@@ -43,10 +43,14 @@ def time_boot(answers, unit, disk, *options):
         return seconds
 
 
-def idle_memory(disk):
-    """Returns MiB. They include the SSH session that asks."""
-    with powered_on(disk, "--memory", "256"):
-        sh(f"systemctl is-system-running --wait; martlet status --wait --timeout {PATIENCE}s")
+def idle_memory(disk, config=None):
+    """Returns MiB. They include the SSH session that asks. A member's cloud-config turns the network on."""
+    with powered_on(disk, "--memory", "256", *(["--config", config] if config else [])):
+        if config:
+            until("the cluster is healthy", status_answers, PATIENCE)
+            until("the network is up", lambda: "martlet0" in sh("ip link"), PATIENCE)
+        else:
+            sh(f"systemctl is-system-running --wait; martlet status --wait --timeout {PATIENCE}s")
         rows = map(str.split, sh(f"sleep {IDLE_SECONDS}; cat /proc/meminfo").splitlines())
         kibibytes = {row[0]: int(row[1]) for row in rows}
         return (kibibytes["MemTotal:"] - kibibytes["MemAvailable:"]) / 1024
@@ -65,8 +69,9 @@ def main(disk, debian, rounds):
     ours, theirs = map(statistics.median, zip(*times, strict=True))
     print(f"power-on until 'martlet status' answers: {ours:.1f} s")
     print(f"power-on until SSH answers on Debian: {theirs:.1f} s; ratio {ours / theirs:.2f} (goal: 0.5)")
-    print(f"download: {size / 1e6:.1f} MB (goal: 80)", flush=True)
+    print(f"download: {size / 1e6:.1f} MB (limit: 100)", flush=True)
     print(f"idle RAM: {idle_memory(disk):.1f} MiB (goal: 80)")
+    print(f"idle RAM with the network: {idle_memory(disk, config):.1f} MiB (limit: 90)")
 
 
 if __name__ == "__main__":
