@@ -77,6 +77,25 @@ import UnitFiles
         #expect(harness.starts == ["w@1 v2"])
     }
 
+    /// The copies with the new file keep failing on the other machine, and the old ones still run well.
+    @Test func instancesThatFailedElsewhereStillRestartInTurn() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1")
+        try harness.want("w@.service", "Count=3")
+        try harness.settle()
+        harness.machine("m2")
+        harness.machine("m1", isDraining: true)
+        try harness.want("w@.service", "Count=3", revision: 2)
+        try #require(harness.placement.plan(at: harness.now).count == 3)
+        harness.machine("m1")
+        for number in 1...3 {
+            harness.placement.heard(try UnitName("w@\(number)"), on: "m2", .hopeless, version: 2)
+        }
+        let decisions = harness.placement.plan(at: harness.now)
+        let restarts = decisions.count { if case .assign(_, "m1") = $0 { true } else { false } }
+        #expect(restarts == 1, "\(decisions)")
+    }
+
     @Test func whoIsNotToRunLeavesAtOnce() throws {
         var harness = PlacementHarness()
         harness.machine("m1")

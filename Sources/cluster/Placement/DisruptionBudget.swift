@@ -88,12 +88,15 @@ extension Placement {
     private func isBack(_ job: Int) -> Bool {
         guard jobs[job].target == .running else { return true }
         var (isLost, isLeft) = (false, false)
+        // A copy that runs well on another machine would still go down by a decision.
+        let runsWell = jobs[job].assignments.contains { isSettled($0) }
         for assignment in jobs[job].assignments where assignment.isAssigned {
             guard isHere(assignment) else {
                 isLost = true
                 continue
             }
-            if isSteady(job, assignment) || assignment.condition == .hopeless { return true }
+            if isSteady(job, assignment) { return true }
+            if assignment.condition == .hopeless, !runsWell { return true }
             isLeft = true
         }
         return isLost && !isLeft
