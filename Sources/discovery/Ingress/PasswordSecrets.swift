@@ -6,7 +6,7 @@ package import Wire
 package struct PasswordSecrets: Sendable {
     private enum Secret {
         case awaited(since: Instant)
-        case read([UInt8]?)
+        case read([UInt8]?, Passwords)
     }
 
     private var secrets: [String: Secret] = [:]
@@ -21,13 +21,15 @@ package struct PasswordSecrets: Sendable {
     }
 
     /// `value` is nil if there is no such secret.
-    package mutating func set(_ name: String, _ value: [UInt8]?) { secrets[name] = .read(value) }
+    package mutating func set(_ name: String, _ value: [UInt8]?) {
+        secrets[name] = .read(value, Passwords(value))
+    }
 
     /// By name. One that may still arrive is missing.
     package func passwords(at now: Instant) -> [String: Passwords] {
         secrets.compactMapValues { secret in
             switch secret {
-            case .read(let value): Passwords(value)
+            case .read(_, let passwords): passwords
             case .awaited(let since):
                 now.since(since) > Limits.secretWait
                     ? .unusable("cannot be read from the store") : nil
@@ -39,8 +41,8 @@ package struct PasswordSecrets: Sendable {
     package var saved: SavedRecords {
         let records = secrets.sorted { $0.key < $1.key }.compactMap { name, secret in
             switch secret {
-            case .read(let value?): SavedRecord(key: Array(name.utf8), value: value)
-            case .read(nil), .awaited: nil
+            case .read(let value?, _): SavedRecord(key: Array(name.utf8), value: value)
+            case .read(nil, _), .awaited: nil
             }
         }
         return SavedRecords(records: records)
