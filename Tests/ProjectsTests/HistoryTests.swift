@@ -39,10 +39,7 @@ import Wire
     }
 
     private func plan(to version: UInt64? = nil) throws(PlanRefusal) -> Rollback {
-        let key = try Rollback.target(version, in: history).unitsKey
-        return try Rollback(
-            to: version, in: history, units: cluster.store[key], secrets: secrets, by: "ann",
-            id: 1_000 + cluster.second, at: cluster.now)
+        try cluster.rollback(to: version, secrets: secrets)
     }
 
     private func refusal(to version: UInt64? = nil) -> String {

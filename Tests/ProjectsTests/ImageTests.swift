@@ -1,7 +1,6 @@
 import Base
 import ClusterModel
 import ImageCatalog
-import Plans
 import Testing
 import UnitFiles
 import Wire
@@ -128,10 +127,8 @@ import Wire
         try pull(2)
         try cluster.up([service("db", Self.image(2))])
         if hasDeploymentEnded { cluster.settle() }
-        let history = DeploymentHistory(of: "shop", cluster.view)
-        let units = cluster.store[try Rollback.target(1, in: history).unitsKey]
-        let rollback = try Rollback(
-            to: 1, in: history, units: units, secrets: [], by: "ann", id: 99, at: cluster.now)
+        let rollback = try cluster.rollback(to: 1)
+        #expect(rollback.notes.contains { $0.contains("pull it again") } == !hasDeploymentEnded)
         cluster.commit(rollback.writes)
         #expect(cluster.settle() == .succeeded && reference == Self.image(1).reference)
         try pull(2)

@@ -59,12 +59,7 @@ import Wire
     }
 
     private mutating func rollBack(to version: UInt64) throws {
-        let key = try Rollback.target(version, in: history).unitsKey
-        cluster.commit(
-            try Rollback(
-                to: version, in: history, units: cluster.store[key], secrets: Set(secrets.keys),
-                by: "ann", id: 1_000 + cluster.second, at: cluster.now
-            ).writes)
+        cluster.commit(try cluster.rollback(to: version, secrets: Set(secrets.keys)).writes)
         #expect(cluster.settle() == .succeeded)
     }
 

@@ -38,6 +38,15 @@ struct TestCluster {
     var record: ProjectRecord? { view.projects["shop"] }
     var now: Instant { .zero + .seconds(second) }
 
+    /// The plan of `martlet compose rollback`, which is not committed yet.
+    func rollback(to version: UInt64?, secrets: Set<String> = []) throws(PlanRefusal) -> Rollback {
+        let history = DeploymentHistory(of: "shop", view)
+        let key = try Rollback.target(version, in: history).unitsKey
+        return try Rollback(
+            to: version, in: history, units: store[key], secrets: secrets, by: "ann",
+            id: 1_000 + second, at: now)
+    }
+
     static func service(
         _ name: String, _ behaviour: String = "ok 0", after: [String: DependencyCondition] = [:],
         count: Int? = nil, _ more: String = "", restartsWith: [String] = []

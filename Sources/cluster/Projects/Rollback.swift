@@ -13,6 +13,8 @@ package struct Rollback {
     package let plan: DeploymentPlan
     /// The jobs and one-offs that have run since the target.
     package let jobsSince: [String]
+    /// The pulled images that were waiting for the next `up`, and no longer do.
+    private let droppedPulls: [String]
     /// What takes the operator's confirmation.
     package private(set) var warnings: [String] = []
     package private(set) var writes: [GuardedWrite] = []
@@ -71,6 +73,10 @@ package struct Rollback {
         plan = try DeploymentPlan(request, view, id: id, at: now)
         let replaced = view.projects[project]?.isActive == true ? plan.record.completed : []
         jobsSince = Set(Rollback.jobs(since: target, history) + replaced).sorted()
+        let waiting = plan.record.pendingImages
+        droppedPulls =
+            plan.writes.isEmpty
+            ? [] : view.projects[project]?.pendingImages.filter { !waiting.contains($0) } ?? []
         try check(stored, secrets, project, view)
         warnings = plan.startsWithoutData.map {
             "this starts \($0). The data stays on its machine, unused"
@@ -127,7 +133,7 @@ package struct Rollback {
         return later.flatMap(\.jobs) + recorded.map(\.name)
     }
 
-    /// What the rollback does not undo, as sentences.
+    /// What the rollback does not undo, and what it forgets, as sentences.
     package var notes: [String] {
         let names = jobsSince.map { "'\($0)'" }.joined(separator: ", ")
         let jobs =
@@ -136,6 +142,9 @@ package struct Rollback {
             : "\(names) \(jobsSince.count == 1 ? "has" : "have") run since version \(target.version), "
                 + "and the effects stay; the rollback runs no job"
         return [jobs, "the volumes stay as they are"]
+            + droppedPulls.map {
+                "the next 'up' does not deploy '\(ServiceImage.shortened($0))' unless you pull it again"
+            }
     }
 
     package var json: JSON {
