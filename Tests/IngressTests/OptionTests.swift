@@ -31,6 +31,7 @@ struct OptionTests {
         ("Domain=a.test password=other:secret", "name of a secret"),
         ("Domain=a.test password=.ingress/a.test", "name of a secret"),
         ("Domain=a.test timeout=25h", "1s to 24h"), ("Domain=a.test rate-limit=0/s", "10/s"),
+        ("Domain=a.test timeout=1500ms", "1s to 24h"), ("Domain=a.test timeout=2d", "1s to 24h"),
         ("IngressPort=22", "SSH server"), ("IngressPort=443", "use Domain="),
         ("IngressPort=2390", "Martlet has it"), ("IngressPort=53/udp", "Protocol="),
         ("IngressPort=25 sticky=yes", "unknown option"),

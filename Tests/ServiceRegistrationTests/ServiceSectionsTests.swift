@@ -37,6 +37,16 @@ import Wire
         #expect(sections.faults.first?.message.hasSuffix("combined with Port=none") == true)
     }
 
+    @Test(arguments: ["86400000ms", "86400", "86400s", "86400sec", "1440m", "1440min", "24h", "1d"])
+    func aDurationHasTheSameUnitsInEveryOption(day: String) {
+        func declared(_ time: String) -> [ServiceRegistration] {
+            read("[X-Service]\nPort=80\nCheckInterval=\(time)\nDomain=a.test timeout=\(time)")
+                .services
+        }
+        #expect(declared(day).count == 1 && declared(day) == declared("24h"))
+        #expect(declared(day) != declared("23h"))
+    }
+
     @Test func aContainersVerdictIsSeenSoonAndCountsAtOnce() throws {
         var services = LocalServices(
             Host(machine: "m", address: "10.0.0.1"), generator: SeededGenerator(seed: 1, name: ""))

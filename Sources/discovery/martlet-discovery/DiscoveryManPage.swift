@@ -29,8 +29,8 @@ enum DiscoveryManPage {
         "Unit options",
         [
             "These options belong in an [X-Service] section. The specifiers %n, %N, %p, %i and %% "
-                + "expand as in systemd. A duration is an integer followed by ms, s, sec, m, min "
-                + "or h; a bare number is seconds. An invalid section is logged and ignored, and "
+                + "expand as in systemd. A duration is an integer followed by ms, s, sec, m, min, "
+                + "h or d; a bare number is seconds. An invalid section is logged and ignored, and "
                 + "does not affect the others."
         ], terms: ServiceOption.manual)
 
