@@ -39,7 +39,7 @@ def test_a_release_that_breaks_the_web_tier_stops_at_the_canary():
 def test_an_os_rollout_as_the_dashboard_shows_it():
     browser().open(serve())
     SHOP.roll_out()
-    for text in ("The cluster is healthy", "shop:web@.service", "3 of 3"):
+    for text in ("The cluster is healthy", "https://shop.test/", "6 of 6 containers healthy", "3 of 3"):
         browser().sees(text)
     picture("dashboard")
 
