@@ -6,9 +6,10 @@ import random
 import time
 
 import acme
+import conda_forge
 import disasters
 from application import LEDGER, machines
-from backup_bucket import BUCKET, KEY_ID, SECRET, minio
+from backup_bucket import BUCKET, KEY_ID, SECRET
 from compose_site import SHOP, await_rows, get, serving
 from data_faults import NAME, VOLUME, add_standby, certificate, write_off
 from image_nodes import main, node, rig, until
@@ -31,7 +32,8 @@ def start_bucket():
     (FOLDER / "minio" / BUCKET).mkdir(parents=True)
     endpoint = f"{acme.BRIDGE}:9000"
     variables = [f"HOME={FOLDER}", f"MINIO_ROOT_USER={KEY_ID}", f"MINIO_ROOT_PASSWORD={SECRET}", "MINIO_UPDATE=off"]
-    rig("spawn", "env", *variables, str(minio()), "server", str(FOLDER / "minio"), "--quiet", "--address", endpoint)
+    minio = str(conda_forge.program("minio", "minio-server"))
+    rig("spawn", "env", *variables, minio, "server", str(FOLDER / "minio"), "--quiet", "--address", endpoint)
     until("MinIO is ready", lambda: not acme.outside_curl("--fail", f"{endpoint}/minio/health/cluster").returncode)
     os.environ.update(AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET, AWS_ENDPOINT_URL=f"http://{endpoint}")
     os.environ.pop("AWS_CA_BUNDLE", None)
