@@ -16,7 +16,7 @@ import acme
 from application import SOURCE
 from compose_site import DOMAIN, SHOP
 from nodes import collect, needs, run_tests, select, until
-from rented_machines import HOME, SLOW_STORE, VM, WORKSTATION, command, martlet, rent, run, sh, vm
+from rented_machines import HOME, MACHINES, SLOW_STORE, VM, WORKSTATION, command, martlet, rent, run, sh, vm
 
 # isort: split
 # nodes.py has put its folder on the path.
@@ -42,10 +42,17 @@ useradd --create-home admin; echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.
 install -d -o admin /home/admin/.ssh; tail -n 1 .ssh/authorized_keys >/home/admin/.ssh/authorized_keys
 """
 SERVERS = []
+# What the killed commands have printed. Only the first of them finds the old system on every machine.
+SAID = []
 
 
 def ssh(host, script):
     return run("ssh", "-o", "BatchMode=yes", host, script, code=None).stdout.strip()
+
+
+def boots(name):
+    """Counts the boots by UEFI. SSH cannot tell of a reboot: an attempt to connect may outlast it."""
+    return (MACHINES / name / "console.log").read_bytes().count(b"BdsDxe: starting")
 
 
 def setup(kit):
@@ -59,19 +66,18 @@ def setup(kit):
 
 
 def interrupt(at, when=lambda: True):
-    """Kills the command and its ssh when a machine has reached this step. Returns what it has printed."""
-    said = ""
+    """Kills the command and its ssh when a machine has reached this step."""
     words = command("martlet", *CREATE)
     with subprocess.Popen(
         words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True
     ) as cli:
         for line in cli.stderr:
             print(line, end="", flush=True)
-            said += line
+            SAID.append(line)
             if f": {at}" in line:
                 until("the step has had its effect", when, 300, pause=2)
                 os.killpg(cli.pid, signal.SIGKILL)
-                return said
+                return
     raise AssertionError(f"it has ended before '{at}'")
 
 
@@ -90,7 +96,8 @@ def test_a_failed_check_changes_nothing_anywhere():
 def test_a_reboot_from_memory_returns_to_the_old_system():
     interrupt("copying the release")
     interrupt("starting Martlet from memory, by GRUB")
-    interrupt("starting Martlet from memory, by GRUB", when=lambda: not ssh(HOSTS[2], "echo up"))
+    before = boots("n3")
+    interrupt("starting Martlet from memory, by GRUB", when=lambda: boots("n3") > before)
     until("n3 runs from memory", lambda: "martlet.takeover" in ssh(HOSTS[2], "cat /proc/cmdline"), 900, pause=5)
     vm("crash", "n3")
     vm("start", "n3")
@@ -98,13 +105,14 @@ def test_a_reboot_from_memory_returns_to_the_old_system():
 
 
 def test_the_command_is_killed_at_each_step_and_run_again():
-    said = "".join(interrupt(step) for step in ("writing its disk", "booting from its disk", "joining"))
+    for step in ("writing its disk", "booting from its disk", "joining"):
+        interrupt(step)
     done = martlet(*CREATE)
     print(done.stderr + done.stdout, flush=True)
     assert "The cluster is healthy, with 3 machines" in done.stdout
     guide = Pending("debian").take("cluster", "create")
     assert guide.commands()[0].line == f"martlet cluster create {' '.join(HOSTS)}".replace("10.99.0.", "192.0.2.")
-    guide.run(lambda *_: (said + done.stderr + done.stdout).replace("10.99.0.", "192.0.2."))
+    guide.run(lambda *_: "".join([*SAID, done.stderr, done.stdout]).replace("10.99.0.", "192.0.2."))
     assert len(json.loads(martlet("store", "member", "list", "--json").stdout)["members"]) == 3
 
 
