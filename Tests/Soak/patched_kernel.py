@@ -53,6 +53,7 @@ def deploy():
     subprocess.check_output([MARTLET, "cluster", "init", CLUSTER, "--member=n1=10.99.0.1", "--no-install", *TIMINGS])
     vm("up", "1", "--image", image(), "--config", CLUSTER / "member.yaml", "--memory", "2048")
     settled()
+    until("the machine is online", lambda: query("status").get("machines"), 900, pause=2)
     vm(*CLI, "compose", "-f", FILE, "up", "web", "--timeout", "30m")
     spawn(SOURCE / "client.py", "--domain", "shop.localhost", LEDGER.path, "10.99.0.1")
     LEDGER.path.with_suffix(".jsonl.light").touch()
