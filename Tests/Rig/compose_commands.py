@@ -171,6 +171,8 @@ def test_a_stopped_service_is_copied_from_what_was_deployed():
     assert compose(folder, "exec", "--index", "1", "app", "cat", "/own/new", "/site/page").stdout == "newnew"
     assert compose(folder, "exec", "--index", "2", "app", "cat", "/own/new").stdout == "new"
     throughout("no volume has begun again", lambda: problem_kinds() == set(), 40)
+    # Only its units tell that the mount has become a volume, and they are destroyed before the cleanup.
+    assert "idle.site" in compose(folder, "down", "--volumes", "--yes").stdout and rows("idle.site") == []
 
 
 @slow

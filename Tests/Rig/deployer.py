@@ -116,7 +116,8 @@ def test_it_backs_up_restores_and_deletes_its_volumes():
     assert inside("cat /files/note") == "first\n"
     deployer("volume", "prune", "blog_files", "--yes")
     compose(BLOG, "down", "--volumes", "--yes", *USER)
-    assert {row["name"] for row in query("volume", "list") if row["state"] == "current"} == {"store_files"}
+    listed = query("volume", "list")
+    assert {row["name"] for row in listed if row["state"] == "current"} == {"store_files"}, listed
 
 
 if __name__ == "__main__":

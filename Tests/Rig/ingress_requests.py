@@ -168,8 +168,9 @@ def test_behind_a_proxy_and_across_a_reload_a_request_has_one_line():
 def test_a_domain_that_mostly_fails_is_a_problem_until_it_works():
     get("https://till.test/broken/[1-30]", N2)
     until("health reports it", lambda: "domain-failing" in problem_kinds())
-    (problem,) = query("health")["problems"]
-    assert (problem["subject"], problem["command"]) == ("till.test", "martlet ingress logs till.test"), problem
+    problems = query("health")["problems"]
+    advice = [(problem["subject"], problem["command"]) for problem in problems]
+    assert advice == [("till.test", "martlet ingress logs till.test")], problems
     get("https://till.test/[1-10]", N2)
     martlet("health", "--wait", "--timeout", "1m")
 
