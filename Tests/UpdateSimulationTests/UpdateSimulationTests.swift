@@ -42,6 +42,10 @@ import UpdateSimulation
         #expect(reports.contains { $0.rollbacks > 0 && $0.completions > 0 })
     }
 
+    @Test func theOperatorsRebootEndsAnUpdateWhoseTrialGRUBPassedOverThreeTimes() {
+        #expect(UpdateSimulation.run(.machine, seed: 20_270_105_000_155).violation == nil)
+    }
+
     @Test(arguments: PlantedBug.allCases) func plantedBugsAreFound(bug: PlantedBug) {
         #expect(
             (1...2_000).contains {

@@ -110,7 +110,7 @@ extension SimulatedUpdater {
         guard let steps = try? writer.finish(image: KernelImage(commandLine: "quiet")) else {
             throw .failed("refused")
         }
-        triesOfRelease = 0
+        (triesOfRelease, tornCounts) = (0, 0)
         try perform(steps, of: release)
         agent!.installed(
             PendingUpdate(version: bundle.version, content: bundle.content), byOperator: false,

@@ -35,6 +35,8 @@ package class SimulatedUpdater {
     var isCorrupted = false
     /// The trial boots since the last installation.
     var triesOfRelease = 0
+    /// How often a power cut has torn GRUB's count since the last installation.
+    var tornCounts = 0
     private var cachedTable: SlotTable?
 
     package init(_ name: String, in environment: any UpdateEnvironment) {
@@ -74,6 +76,14 @@ package class SimulatedUpdater {
     package func requestReboot() {
         let view = view
         agent?.requestReboot(view)
+    }
+
+    /// GRUB passes over a trial whose count is torn. After the third time, the agent reports that
+    /// and leaves the next reboot to the operator.
+    var hasGivenUpRebooting: Bool {
+        guard tornCounts >= 3, let journal = agent?.journal else { return false }
+        return journal.failure != nil && journal.pending?.origin == .manual
+            && journal.rebootRequest != "\(boots)" && !table.isTrialBoot
     }
 
     /// Runs for one second. An idle agent is left alone unless `isAwake`.
@@ -151,7 +161,7 @@ package class SimulatedUpdater {
             try environment.mayCutPower()
         } catch {
             disk.writeTries("torn", of: slot)
-            triesOfRelease = 0
+            (triesOfRelease, tornCounts) = (0, tornCounts + 1)
             throw error
         }
         disk.writeTries(text, of: slot)

@@ -288,6 +288,7 @@ final class World {
             return time == Self.startTime ? beginRollouts() : operateRollouts()
         }
         operateRollouts()
+        if machines[0].hasGivenUpRebooting { machines[0].requestReboot() }
         if offered < Self.lastRelease, hasOfferEnded || generator.below(100) == 0 { offered += 1 }
     }
 
