@@ -10,7 +10,7 @@ import sys
 import acme
 from clusters import TWO_WITH_REGISTRY
 from container_images import PROBE, save
-from image_nodes import main, reboot, rig, slow, until, write
+from image_nodes import main, node, reboot, rig, slow, until, write
 from ingress_sites import FILES, SERVER, unit
 from network_checks import await_health
 from releases import FOLDER, martlet, query, sh
@@ -56,6 +56,19 @@ link.settimeout(3)
 link.connect((address, int(port)))
 link.send(sys.argv[2].encode())
 print(link.recv(999).decode(), end="")
+"""
+# It prints the status of two requests on one connection. haproxy has begun to stop before the second.
+ACROSS_A_STOP = r"""
+exec 3<>/dev/tcp/127.0.0.1/80
+ask() {
+    printf 'HEAD / HTTP/1.1\r\nHost: edge.test\r\n\r\n' >&3
+    read -r _ code _ <&3 && echo "$code"
+    while read -r line <&3 && [ ${#line} -gt 1 ]; do :; done
+}
+ask
+systemctl stop --no-block martlet-haproxy
+while (: <>/dev/tcp/127.0.0.1/80) 2>/dev/null; do :; done
+ask
 """
 CROWD = """
 import resource, select, socket, sys, time
@@ -295,8 +308,12 @@ def test_the_check_fails_and_holds_a_shutdown_only_if_somebody_asks_it():
     until("the check fails", lambda: status(check, at=N2) == "503")
     sh("n1", "timeout 30 systemctl stop martlet-withdraw")
     assert sh("n2", state) == "deactivating" and status("edge.test/", at=N2) == "200"
-    sh("n2", "systemctl stop martlet-discovery@ingress")
-    until("the wait ends with the daemon", lambda: sh("n2", state) == "inactive")
+    until("it fails there too", lambda: status(check) == "503")
+    answers = node("n1", "bash", "-c", ACROSS_A_STOP).stdout.split()
+    assert answers == ["200", "200"], answers
+    # systemd would hold this job back until the wait has ended by itself.
+    sh("n2", "systemctl stop --job-mode=ignore-dependencies martlet-discovery@ingress")
+    until("the wait ends with the daemon", lambda: sh("n2", state) != "deactivating", patience=20)
 
 
 main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

@@ -45,6 +45,9 @@ struct HTTPFrontend: Equatable {
         ]
     }
 
+    /// A process that stops for a shutdown has none, and serves its last requests itself.
+    private static let hasSuccessor = "{ stopping } { nbsrv(\(ReadinessCheck.backend)) gt 0 }"
+
     var files: [ProxyFile] { [hostMap, routeMap, certificateList] + guarded }
 
     /// After a reload the old process passes further requests on its connections to the new one, because
@@ -57,7 +60,8 @@ struct HTTPFrontend: Equatable {
                 ".if version_atleast(2.9)", "timeout client-hs \(Limits.handshakeSeconds)s",
                 ".endif",
             ]
-        let early = "http-request allow if { stopping } || { path \(ReadinessCheck.path) }"
+        let early =
+            "http-request allow if \(HTTPFrontend.hasSuccessor) || { path \(ReadinessCheck.path) }"
         let rules = [early] + client + challenge + routing + guards + forwardedHeaders + choice
         return listeners.edge(of: 80) + listeners.edge(of: 443)
             + section("frontend ingress", ProxyLine.directives + entrances + rules)
@@ -151,7 +155,7 @@ struct HTTPFrontend: Equatable {
     /// `Backend` says why there are two for each route.
     private var choice: [String] {
         [
-            "use_backend successor if { stopping }",
+            "use_backend successor if \(HTTPFrontend.hasSuccessor)",
             "use_backend %[var(txn.backend)] if { method GET HEAD } !{ req.hdr(upgrade) -m found } "
                 + "{ var(txn.backend) -m found }",
             "use_backend \(ReadinessCheck.backend) unless { var(txn.backend) -m found }",
