@@ -153,7 +153,7 @@ MachineID=n1
     assert martlet("unit", "exec", "box", "--on-host", "--", "cat", "/run/box/place").stdout == "inside\n"
     done = martlet("unit", "exec", "box", "--", "podman", "exec", "box", "cat", "/data/place")
     assert done.stdout == "inside\n" and "running it on the host" in done.stderr, done
-    assert "not found" in martlet("unit", "exec", "box", "--", "systemctl", "--version", code=255).stderr
+    assert "no program" in martlet("unit", "exec", "box", "--", "systemctl", "--version", code=127).stderr
 
     martlet("store", "role", "add", "visitor")
     martlet("store", "role", "grant", "visitor", "--machine-access", "exec")

@@ -47,10 +47,12 @@ struct TicketsTests {
     @Test(arguments: [
         (255, "executable file `podman` not found in $PATH: No such file or directory", true),
         (255, "exec failed: stat /usr/bin/podman: no such file or directory", true),
+        (127, "martlet: \(ContainerProcess.MissingProgram.message("podman"))\n", true),
+        (127, "martlet: \(ContainerProcess.MissingProgram.message("crun"))\n", false),
         (255, "the container is not running", false), (127, "libc.so.6: not found", false),
         (0, "", false),
     ])
-    func aToolIsMissingOnlyIfTheRuntimeSaysSo(code: Int, errors: String, isMissing: Bool) {
+    func aToolIsMissingOnlyIfItsMachineSaysSo(code: Int, errors: String, isMissing: Bool) {
         let probe = ContainerToolProbe(["podman"], in: unit("box"), UnitFile(""))
         #expect(probe?.isMissing(code: UInt32(code), errors: errors) == isMissing)
     }

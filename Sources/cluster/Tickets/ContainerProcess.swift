@@ -10,8 +10,15 @@ package struct ContainerProcess {
         package let description: String
     }
 
-    /// The program is missing, for which a shell exits with 127.
-    package struct MissingProgram: Error {}
+    /// The program is missing. `ContainerToolProbe` knows it by the code and the message.
+    package struct MissingProgram: Error {
+        /// A shell exits with the same code.
+        package static let exitCode: Int32 = 127
+
+        package static func message(_ program: String) -> String {
+            "the container has no program '\(program)'"
+        }
+    }
 
     package private(set) var json: JSON
 

@@ -23,7 +23,11 @@ package struct ContainerToolProbe: Equatable, Sendable {
     }
 
     /// Whether the result of `arguments` says that the container does not have the tool.
+    /// A machine with an older release leaves that answer to the runtime.
     package func isMissing(code: UInt32, errors: String) -> Bool {
+        if code == ContainerProcess.MissingProgram.exitCode {
+            return errors.contains(ContainerProcess.MissingProgram.message(arguments[0]))
+        }
         let text = errors.lowercased()
         return code == ContainerToolProbe.runtimeFailure
             && (text.contains("not found") || text.contains("no such file"))

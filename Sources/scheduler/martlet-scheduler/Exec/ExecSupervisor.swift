@@ -44,7 +44,9 @@ struct ExecSupervisor {
         do {
             if let container { try target.enter(container) }
         } catch is ContainerProcess.MissingProgram {
-            return ExecTarget.fail("the container has no program '\(target.command[0])'", 127)
+            return ExecTarget.fail(
+                ContainerProcess.MissingProgram.message(target.command[0]),
+                ContainerProcess.MissingProgram.exitCode)
         } catch {
             return ExecTarget.fail("cannot enter the container: \(error)", 126)
         }
