@@ -414,7 +414,9 @@ def test_a_restored_store_follows_a_move_and_a_promotion():
     until("the old copy is set aside", lambda: not sh("n3", "find /var/lib/private -maxdepth 1 -name book"))
     assert processes() == before and ("n3", "diverged") in states("book") and not is_active("n3", "book")
     (loss,) = [row for row in query("health")["problems"] if (row["kind"], row["subject"]) == ("writes-lost", "book")]
-    assert sh("n3", "ls -d /var/lib/.martlet-copies/book/copy-*/data") in loss["cause"], loss
+    # By now n3 may have a standby copy too, beside the one that was set aside.
+    (kept,) = [path for path in sh("n3", "ls -d /var/lib/.martlet-copies/book/*/data").split() if path in loss["cause"]]
+    assert "promoted" not in sh("n3", f"cat {kept}/log"), loss
     assert sh(source, "find /var/lib -maxdepth 1 -name ledger") == ""
     assert "the copy on 'n3' was replaced" in martlet("volume", "promote", "book", "--from", "n3", code=2).stderr
     martlet("unit", "restart", "book")
