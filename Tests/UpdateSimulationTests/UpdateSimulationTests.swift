@@ -46,6 +46,10 @@ import UpdateSimulation
         #expect(UpdateSimulation.run(.machine, seed: 20_270_105_000_155).violation == nil)
     }
 
+    @Test func aFailedDownloadWithoutTheStoreHidesNoFallbackFromTheRollout() {
+        #expect(UpdateSimulation.run(.machine, seed: 20_270_105_007_550).violation == nil)
+    }
+
     @Test(arguments: PlantedBug.allCases) func plantedBugsAreFound(bug: PlantedBug) {
         #expect(
             (1...2_000).contains {

@@ -67,8 +67,13 @@ extension UpdateAgent {
         _ view: MachineView
     ) {
         let reason = String(reason.prefix(Limits.reason))
-        journal.failure = UpdateFailure(
-            version: version, attempt: attempt, booted: booted, reason: reason)
+        // A rollout that has not heard of its failure would have the release installed again.
+        let earlier = journal.failure?.attempt ?? 0
+        let mayBeAwaited = view.cluster.map { $0.activeRollout?.attempt == earlier } ?? true
+        if attempt != 0 || booted || earlier == 0 || !mayBeAwaited {
+            journal.failure = UpdateFailure(
+                version: version, attempt: attempt, booted: booted, reason: reason)
+        }
         journal.note(
             "\(booted ? "fell back from" : "cannot change to") version \(version): \(reason)",
             at: view.time)
