@@ -1,16 +1,9 @@
-/* The only program of the compatibility tests' image: it answers "GET /PATH" on port 8080 with that file.
-
-   A fixture holds the image several times, so the program uses no C library. It is for x86-64, like the OS image. */
+/* The only program of the compatibility tests' image: it answers "GET /PATH" on port 8080 with that file. */
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
-static long call(long number, long first, long second, long third, long fourth) {
-    register long r10 __asm__("r10") = fourth;
-    __asm__ volatile("syscall" : "+a"(number) : "D"(first), "S"(second), "d"(third), "r"(r10) : "rcx", "r11", "memory");
-    return number;
-}
+#include "system_call.h"
 
 static void answer(long client) {
     static const char head[] = "HTTP/1.0 200 OK\r\n\r\n";

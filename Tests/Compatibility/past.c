@@ -1,4 +1,4 @@
-/* Sets the wall clock back by two years, for Martlet and the tools that check its certificates.
+/* Sets the wall clock back by AGE seconds, for Martlet and the tools that check its certificates.
 
    A rig node cannot set its clock. libfaketime is no help there: the daemons start their helpers with an empty
    environment, and in /etc/ld.so.preload it would also reach systemd, whose timers follow the kernel's clock. */
@@ -16,7 +16,7 @@ __attribute__((constructor)) static void choose_age(void) {
     char path[4096] = "/";
     if (readlink("/proc/self/exe", path, sizeof path - 1) < 0) return;
     for (size_t index = 0; index < sizeof programs / sizeof *programs; index++)
-        if (strcmp(strrchr(path, '/') + 1, programs[index]) == 0) age = 2 * 365 * 86400;
+        if (strcmp(strrchr(path, '/') + 1, programs[index]) == 0) age = AGE;
 }
 
 int clock_gettime(clockid_t clock, struct timespec *now) {

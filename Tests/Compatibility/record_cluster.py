@@ -10,9 +10,6 @@ The programs run with a clock that is two years behind. So the machines' certifi
 copies are overdue from the first day, and the test sees the same in every year, until the CA ends after eight.
 """
 
-import json
-import os
-import shutil
 import subprocess
 import sys
 
@@ -20,30 +17,20 @@ import acme
 import released_project as project
 from image_nodes import add, image, rig, until, up, write
 from nodes import rig_folder
-from released_cluster import TARGET
-from released_disks import FIXTURES, STATE, pack, replaced_state
+from released_disks import DIRECTORY, TARGET, RecordedCluster, provision_in_the_past, set_own_clock_back
 from releases import FOLDER, MARTLET, martlet, query, sh, small_bundle
 
 MACHINES = {"n1": "member", "n2": "worker"}
-DIRECTORY = FOLDER / "cluster"
-PRELOAD = "state/.state/etc/ld.so.preload"
 TWENTY_YEARS = 20 * 365
 
 
 def boot_in_the_past():
-    library = FOLDER / "past.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-Wall", "-Werror", "-o", library, FIXTURES / "past.c"], check=True)
     up(1)
     add("n2")
-    os.environ["LD_PRELOAD"] = str(library)
+    set_own_clock_back()
     subprocess.run([MARTLET, "cluster", "init", DIRECTORY, "--member=n1=10.99.0.1", "--no-install"], check=True)
     for name, role in MACHINES.items():
-        with replaced_state(name) as disk:
-            shutil.copy(library, disk / "state")
-            (disk / PRELOAD).parent.mkdir()
-            (disk / PRELOAD).write_text("/var/past.so\n")
-            (disk / "state/lib/martlet/provision").mkdir(parents=True)
-            shutil.copy(DIRECTORY / f"{role}.yaml", disk / "state/lib/martlet/provision/user-data")
+        provision_in_the_past(name, (DIRECTORY / f"{role}.yaml").read_text())
     until("both take units", lambda: sum(row["there"] for row in query("machine", "list") or []) == 2)
 
 
@@ -98,7 +85,7 @@ def let_grub_count_the_tries():
     subprocess.run([*mcopy, "::grub/tries-b", efi / "grub"], check=True)
 
 
-def record(path):
+def record(commit):
     boot_in_the_past()
     martlet("cluster", "rotate-ca", DIRECTORY, "--yes", "--wait", "2m")
     project.deploy(martlet, MACHINES)
@@ -106,19 +93,17 @@ def record(path):
     get_certificates()
     back_up()
     certificates = {domain: project.certificate(domain) for domain in project.DOMAINS}
-    (FOLDER / "seen.json").write_text(json.dumps({"addresses": project.addresses(), "certificates": certificates}))
+    seen = {"addresses": project.addresses(), "certificates": certificates}
     begin_a_rotation()
     change_boot_entries()
     for name in MACHINES:
         rig("crash", name)
     let_grub_count_the_tries()
-    folders = [*STATE, "state/lib/containers", "efi/loader/entries", "efi/grub"]
-    disks = [f"{name}/{folder}" for name in MACHINES for folder in folders] + [TARGET.replace("/var", "n1/state")]
-    pack(path, f"--exclude={PRELOAD}", "-C", rig_folder(), *disks, "-C", FOLDER, "cluster", "web.tar", "seen.json")
+    RecordedCluster(commit, "web.tar").pack(MACHINES, ["state/lib/containers", "efi/loader/entries", "efi/grub"], seen)
 
 
 if __name__ == "__main__":
     try:
-        record(FIXTURES / sys.argv[1] / "cluster.tar.xz")
+        record(sys.argv[1])
     finally:
         rig("down")

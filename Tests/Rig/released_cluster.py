@@ -11,39 +11,20 @@ import acme
 import released_project as project
 from image_nodes import add, main, node, slow, until, up
 from nodes import rig_folder
-from released_disks import FIXTURES, replaced_state, unpack
+from released_disks import DIRECTORY, TARGET, TARGET_ON_DISK, RecordedCluster, seen
 from released_project import await_file, await_health, await_service, copies, volume
 from releases import FOLDER, martlet, query, sh, small_bundle
 from volume_copies import follow_manual, kept_copies
 
-FIXTURE = FIXTURES / "3a990213" / "cluster.tar.xz"
-DIRECTORY = FOLDER / "cluster"
-TARGET = "/var/backups-of-shop"
+FIXTURE = RecordedCluster("3a990213", "web.tar")
 BLOBS = "/var/lib/martlet/scheduler/.blobs"
 BOTH_ON_N1 = {"web": "n1", "db": "n1"}
 
 
-def boot(name):
-    with replaced_state(name) as disk:
-        unpack(FIXTURE, rig_folder(), name)
-        # All backups are overdue, and new ones would take the place of those that are tested.
-        (disk / "state/.state/etc/systemd/system/martlet-backup.timer").symlink_to("/dev/null")
-
-
-def unpack_operators_files():
-    shutil.rmtree(DIRECTORY, ignore_errors=True)
-    unpack(FIXTURE, FOLDER, "--no-same-owner", "cluster", "web.tar", "seen.json")
-
-
-def seen(subject):
-    """What the release itself reported."""
-    return json.loads((FOLDER / "seen.json").read_text())[subject]
-
-
 def setup():
     up(1)
-    boot("n1")
-    unpack_operators_files()
+    FIXTURE.boot("n1")
+    FIXTURE.unpack_operators_files()
 
 
 def assert_domains_are_served(address="10.99.0.1"):
@@ -114,7 +95,7 @@ def test_a_backup_of_a_volume_is_restored():
 
 def test_a_backup_of_a_volume_opens_without_martlet():
     name = json.loads(sh("n1", f"martlet volume restore {volume('web')} --json"))[0]["name"]
-    for part in (rig_folder() / TARGET.replace("/var", "n1/state")).glob(f"part.{name}.*"):
+    for part in (rig_folder() / TARGET_ON_DISK).glob(f"part.{name}.*"):
         shutil.copy(part, FOLDER)
     with follow_manual("openssl cms", f"INDEX={name}") as tar:
         assert tar.extractfile("./note").read().strip() == b"web backed up"
@@ -143,7 +124,7 @@ def test_lost_blobs_are_restored_from_the_backups_of_images():
 def test_both_machines_go_on_where_they_were():
     setup()
     add("n2")
-    boot("n2")
+    FIXTURE.boot("n2")
     await_health(martlet)
     for service in project.SERVICES:
         await_service(service, "current")
@@ -183,14 +164,7 @@ def test_the_rotation_is_finished():
 
 @slow
 def test_a_blank_machine_recovers_the_project_from_the_backups():
-    """The command runs on the member, because it needs the target at the same path."""
-    unpack_operators_files()
-    up(1, (DIRECTORY / "member.yaml").read_text())
-    unpack(FIXTURE, rig_folder(), TARGET.replace("/var", "n1/state"))
-    unpack(FIXTURE, rig_folder() / "n1" / "state", "cluster")
-    joined = ("grep", "-q", "state = joined", "/var/lib/martlet/provision/join")
-    until("it has formed an empty cluster", lambda: node("n1", *joined, check=False).returncode == 0)
-    node("n1", "martlet", "cluster", "recover", "/var/cluster", "--backup", "latest", "--yes")
+    FIXTURE.recover_on_a_blank_machine()
     await_health(martlet, BOTH_ON_N1)
     for service in project.SERVICES:
         await_service(service, "backed up")

@@ -46,21 +46,26 @@ configs:
 """
 
 
-def push(run, version):
-    """Pushes files:VERSION, which has that text in /version, in the format of `docker save`."""
-    folder = FOLDER / f"files-{version}"
+def build_image(name, source, files, **settings):
+    """An archive in the format of `docker save`. `files` has texts by their names, and `source` becomes /serve."""
+    folder = FOLDER / name.replace(":", "-")
     (folder / "root").mkdir(parents=True)
-    (folder / "root" / "version").write_text(version)
+    for file, text in files.items():
+        (folder / "root" / file).write_text(text)
     options = ["-Os", "-static", "-nostdlib", "-fno-stack-protector", "-s", "-Wall", "-Werror"]
-    subprocess.run(["cc", *options, "-o", folder / "root" / "serve", FIXTURES / "file_server.c"], check=True)
+    subprocess.run(["cc", *options, "-o", folder / "root" / "serve", FIXTURES / source], check=True)
     subprocess.run(["tar", "--numeric-owner", "-cf", folder / "layer", "-C", folder / "root", "."], check=True)
     layers = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256((folder / "layer").read_bytes()).hexdigest()]}
-    config = {"architecture": "amd64", "os": "linux", "config": {"Cmd": ["/serve"]}, "rootfs": layers}
+    config = {"architecture": "amd64", "os": "linux", "config": settings, "rootfs": layers}
     (folder / "config").write_text(json.dumps(config))
-    manifest = {"Config": "config", "RepoTags": [f"files:{version}"], "Layers": ["layer"]}
-    (folder / "manifest.json").write_text(json.dumps([manifest]))
+    (folder / "manifest.json").write_text(json.dumps([{"Config": "config", "RepoTags": [name], "Layers": ["layer"]}]))
     subprocess.run(["tar", "-cf", "image.tar", "manifest.json", "config", "layer"], cwd=folder, check=True)
-    run("image", "push", folder / "image.tar")
+    return folder / "image.tar"
+
+
+def push(run, version):
+    """Pushes files:VERSION, which has that text in /version."""
+    run("image", "push", build_image(f"files:{version}", "file_server.c", {"version": version}, Cmd=["/serve"]))
 
 
 def compose_up(run, *services, version="1", password=PASSWORD, has_standby=True):
@@ -72,7 +77,7 @@ def compose_up(run, *services, version="1", password=PASSWORD, has_standby=True)
 
 
 def assert_next_up_keeps_images_and_data(run, note):
-    """The first `up` of this release adds Docker's defaults, and the second changes nothing."""
+    """After 3a990213, the first `up` of this release adds Docker's defaults, and the second changes nothing."""
     changes = json.loads(compose_up(run, "--json").stdout)["changes"]
     assert {row["service"] for row in changes} == set(SERVICES), changes
     for row in changes:
@@ -112,9 +117,9 @@ def write_notes(text, homes=SERVICES):
         sh(home, f"printf '{service} {text}' >{VOLUMES}/shop_{service}/_data/note")
 
 
-def await_file(service, path, text, machine="n1"):
+def await_file(service, path, text, machine="n1", project="shop"):
     """Asks the service by its name, through the container network."""
-    words = ["curl", "--silent", "--max-time", "4", f"http://{service}.shop.svc.martlet:8080{path}"]
+    words = ["curl", "--silent", "--max-time", "4", f"http://{service}.{project}.svc.martlet:8080{path}"]
     until(f"'{service}' has '{text}' in {path}", lambda: node(machine, *words, check=False).stdout == text)
 
 
