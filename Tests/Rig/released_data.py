@@ -112,4 +112,12 @@ def test_the_backups_of_3a990213_are_restored():
     test_an_encrypted_backup_is_restored()
 
 
+@slow
+def test_66f1161e_keeps_its_secrets_and_its_unit_with_data_and_its_backups_are_restored():
+    """In the check, released_created_cluster.py opens a killed member of this release."""
+    open_with_secrets_key_and_ledger("66f1161e")
+    test_a_full_and_an_incremental_backup_are_restored()
+    test_an_encrypted_backup_is_restored()
+
+
 main(__doc__, globals(), setup=setup)

@@ -74,9 +74,8 @@ def test_machines_that_boot_with_an_expired_certificate_take_updates():
         until(f"{name}'s updater answers", lambda: query("update", "status", "--machine", name))
 
 
-@slow
-def test_all_that_holds_for_3a990213():
-    setup("3a990213")
+def repeat_for(commit):
+    setup(commit)
     test_its_unit_runs_again()
     test_provisioning_goes_back_to_an_earlier_generation()
     test_the_update_journal_keeps_the_failure_and_the_hold()
@@ -84,6 +83,16 @@ def test_all_that_holds_for_3a990213():
     test_a_bundle_passes_verification()
     test_a_worker_joins_with_the_token_of_cluster_init()
     test_machines_that_boot_with_an_expired_certificate_take_updates()
+
+
+@slow
+def test_all_that_holds_for_3a990213():
+    repeat_for("3a990213")
+
+
+@slow
+def test_all_that_holds_for_66f1161e():
+    repeat_for("66f1161e")
 
 
 main(__doc__, globals(), setup=setup)
