@@ -2,7 +2,8 @@
 
     MARTLET_RELEASED=FOLDER MARTLET_TEST_IMAGE=RAW PYTHONPATH=Tests/Rig python3 Tests/Compatibility/project_upgrade.py
 
-FOLDER holds that release's programs, and RAW is its image, as version 1. The tests build on each other.
+FOLDER has the name of that release's commit and holds its programs, and RAW is its image, as version 1.
+The tests build on each other.
 """
 
 import os
@@ -12,13 +13,14 @@ import acme
 import released_project as project
 from image_nodes import main, rig, slot, until
 from nodes import rig_folder
+from released_disks import TARGET, TARGET_ON_DISK
 from released_project import DOMAINS, SERVICES, await_service, certificate, volume
 from releases import FOLDER, bundle, cluster, martlet, query, sh
 from volume_copies import open_backup
 
 CLI = Path(os.environ["MARTLET_RELEASED"]) / "martlet"
+IS_3A990213 = CLI.parent.name == "3a990213"
 MACHINES = ["n1", "n2", "n3", "n4"]
-TARGET = "/var/backups-of-shop"
 NEW_PASSWORD = "changed after the upgrade"
 service_addresses, certificates = {}, {}
 
@@ -77,8 +79,11 @@ def test_the_project_goes_through_the_rollout():
     assert_project_is_whole(martlet, "before the upgrade")
 
 
-def test_the_same_file_adds_dockers_defaults_once():
-    project.assert_next_up_keeps_images_and_data(martlet, "before the upgrade")
+def test_the_same_file_changes_at_most_dockers_defaults():
+    if IS_3A990213:
+        project.assert_next_up_keeps_images_and_data(martlet, "before the upgrade")
+    else:
+        assert "nothing to change" in project.compose_up(martlet).stdout
 
 
 def test_this_release_deploys_a_new_version_and_backs_it_up():
@@ -101,16 +106,23 @@ def test_the_released_image_starts_on_what_this_one_has_written():
     assert_project_is_whole(released, "after the upgrade", version="2", password=NEW_PASSWORD)
 
 
-def test_the_release_restores_the_backup_and_deploys_again():
-    """The first member has sent the backups of the volumes to its own directory."""
-    sh("n1", f"martlet store verify $(ls {TARGET}/store-* | head -n 1)")
+def restore_without_the_repository():
+    """3a990213 does not read it, so the manual has restic hand it the archive."""
     listing = f"find {TARGET}/restic-* {TARGET}/snapshot.* -type f | sort"
     before = sh("n1", listing)
     sh("n1", f"martlet volume backup; martlet volume restore {volume('web')} latest --yes")
     assert sh("n1", listing) == before
-    # The release does not read the repository, so the manual has restic hand it the archive.
-    with open_backup(*(rig_folder() / TARGET.replace("/var", "n1/state")).glob("restic-*"), volume("db")) as tar:
+    with open_backup(*(rig_folder() / TARGET_ON_DISK).glob("restic-*"), volume("db")) as tar:
         released("volume", "import", volume("db"), tar.name, "--yes")
+
+
+def test_the_release_restores_the_backup_and_deploys_again():
+    """The first member has sent the backups of the volumes to its own directory."""
+    sh("n1", f"martlet store verify $(ls {TARGET}/store-* | head -n 1)")
+    if IS_3A990213:
+        restore_without_the_repository()
+    else:
+        sh("n1", f"martlet volume restore {volume('db')} latest --yes; martlet volume backup")
     project.compose_up(released)
     await_service("db", "backed up")
     await_service("web", "after the upgrade")

@@ -32,10 +32,10 @@ def builder(version="1"):
     return pathlib.Path(image(version)).with_suffix(".builder.tar")
 
 
-def turn_on(window=ALWAYS):
+def turn_on(window=ALWAYS, other_builder=None):
     health_watch.set_webhook()
     mirror = ["--mirror", archive().serve(), "--archive-key", archive().key]
-    return martlet("update", "patches", "on", "--builder", builder(), "--window", window, *mirror)
+    return martlet("update", "patches", "on", "--builder", other_builder or builder(), "--window", window, *mirror)
 
 
 def status():
