@@ -21,7 +21,7 @@ internal import Glibc
 package import Roff
 
 package enum DaemonMain {
-    package static let version = "0.3.0"
+    package static let version = "0.4.0"
 
     /// Runs `body` and exits with the code that its error stands for.
     package static func exit(

@@ -101,7 +101,7 @@ final class NativeClient: LoadClient {
     var onLost: (String) -> Void = { _ in }
 
     init(_ stream: Stream, _ security: Security?) {
-        let settings = RPC::Settings(software: "martlet-load/0.3.0")
+        let settings = RPC::Settings(software: "martlet-load/0.4.0")
         connection = Connection(stream, .caller, settings, security)
         connection.onReady = { [unowned self] _, _ in onReady() }
         // A strong capture, because unowned is costly per response. The connection releases it on
