@@ -324,10 +324,11 @@ package struct Reconciler: Equatable, Sendable {
             if !state.isRunning || state.active == "deactivating" {
                 entry.isStartedBySystemd = false
             }
-            // Until systemd has accepted a restart, it reports on the old process.
+            // Until systemd has accepted a job, it reports on the old process.
             let isOldProcess =
                 entry.isBusy && entry.isReturning && entry.state.hasProcess && state.hasProcess
-            if state.hasBegun, !isOldProcess {
+            let isOldFailure = entry.isBusy && state.active == "failed"
+            if state.hasBegun, !isOldProcess, !isOldFailure {
                 entry.isDependencyBack = false
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
@@ -466,6 +467,7 @@ package struct Reconciler: Equatable, Sendable {
         entry.trouble = reason
         entry.startRequest = .known
         entry.isTurning = false
+        entry.isReturning = false
         entry.awaitsJob = false
         guard let target = entry.desired?.target else { return }
         entry.installed = 0
