@@ -95,6 +95,52 @@ private struct ReconcilerHarness {
         #expect(bench.take() == [])
     }
 
+    @Test func aCrashAfterARefusedRestartIsAFailure() {
+        var bench = ReconcilerHarness()
+        bench.order("a.service")
+        bench.settle()
+        bench.order("a.service", text: "[Service]\nType=invalid")
+        for action in bench.reconciler.plan(at: bench.now) { bench.perform(action) }
+        #expect(bench.reconciler.plan(at: bench.now).contains(.restart("a.service")))
+        bench.reconciler.startRefused("a.service", "bad unit file setting", at: bench.now)
+        bench.reconciler.heard("a.service", .init(active: "failed", sub: "failed"), at: bench.now)
+        bench.settle()
+        #expect(bench.reports["a.service"]?.state.active == "failed")
+    }
+
+    /// A listing shows the failure late, and the request then resets it.
+    @Test func anEarlierFailureIsNotTheEndOfAQueuedStart() {
+        var bench = ReconcilerHarness()
+        bench.order("a.service")
+        for action in bench.reconciler.plan(at: bench.now) { bench.perform(action) }
+        #expect(bench.reconciler.plan(at: bench.now).contains(.start("a.service")))
+        bench.reconciler.heard("a.service", .init(active: "failed", sub: "failed"), at: bench.now)
+        bench.reconciler.heard("a.service", .none, at: bench.now)
+        bench.reconciler.answered("a.service", nil, at: bench.now)
+        bench.settle()
+        #expect(bench.reports["a.service"]?.hasEnded != true)
+        #expect(bench.taken == [])
+        bench.reconciler.heard("a.service", .init(active: "active", sub: "running"), at: bench.now)
+        bench.settle()
+        #expect(bench.taken == ["a.service"])
+    }
+
+    @Test func aRestartIsSavedWhileSystemdReloads() {
+        var bench = ReconcilerHarness()
+        bench.order("a.service")
+        bench.settle()
+        bench.order("a.service", restarts: 1)
+        #expect(bench.reconciler.plan(at: bench.now).contains(.restart("a.service")))
+        bench.order("b.service")
+        #expect(bench.reconciler.plan(at: bench.now).contains(.reload))
+        bench.reconciler.answered("a.service", nil, at: bench.now)
+        bench.settle()
+        var next = bench.successor(beside: bench.facts)
+        next.order("a.service", restarts: 1)
+        next.settle()
+        #expect(next.take() == [])
+    }
+
     @Test func nothingBeginsBeforeSystemdIsKnown() {
         var bench = ReconcilerHarness(listed: false)
         bench.order("a.service")

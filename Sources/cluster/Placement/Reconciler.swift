@@ -580,10 +580,14 @@ package struct Reconciler: Equatable, Sendable {
 
     package mutating func plan(at now: Instant) -> [Action] {
         planned = now
-        guard isListed, !isReloading else { return [] }
-        // One that was not answered comes first: nothing is started that systemd has not read.
-        if mustReload { return reload() }
+        guard isListed else { return [] }
         var actions: [Action] = []
+        // One that was not answered comes first: nothing is started that systemd has not read.
+        if isReloading || mustReload {
+            // A reload can take seconds, and the next agent process would repeat an unsaved restart.
+            for name in names where dirty.contains(name) { save(name, &actions) }
+            return isReloading ? actions : actions + reload()
+        }
         for name in names where entries[name]!.isTurning && entries[name]!.moving <= now {
             change(name) { $0.isTurning = false }
         }
@@ -610,8 +614,8 @@ package struct Reconciler: Equatable, Sendable {
         return [.reload]
     }
 
-    private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
-        // What is about to begin cannot be ended yet, and must not be forgotten.
+    /// Saves what systemd has done with a start, and whatever else is due.
+    private mutating func save(_ name: String, _ actions: inout [Action]) {
         guard var entry = entries[name], !entry.isBusy else { return }
         if entry.isStartUnsaved {
             entry.isStartUnsaved = false
@@ -629,6 +633,12 @@ package struct Reconciler: Equatable, Sendable {
             take(name, &entry, isNoted, &actions)
             entries[name] = entry
         }
+    }
+
+    private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
+        save(name, &actions)
+        // What is about to begin cannot be ended yet, and must not be forgotten.
+        guard var entry = entries[name], !entry.isBusy else { return }
         guard entry.state.isRunning || !entry.isTurning else { return }
         if entry.isStray, !entry.state.isRunning, !entry.awaitsJob { entry.desired?.target = nil }
         guard let desired = entry.desired else { return forget(name) }
