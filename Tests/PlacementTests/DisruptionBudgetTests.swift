@@ -77,6 +77,32 @@ import UnitFiles
         #expect(harness.starts == ["w@1 v2"])
     }
 
+    @Test func aRollbackPassesOverAnInstanceWithoutRoom() throws {
+        var harness = ControllerHarness()
+        harness.add("m1", "m2")
+        let (small, large) = ("Count=2\nMemory=1G", "Count=2\nMemory=3G")
+        for (name, options) in [("w@.service", small), ("a", "Memory=7G"), ("b", "Memory=5G")] {
+            try harness.want(name, "v2", options)
+            try harness.settle()
+        }
+        try #require(
+            harness.work.map(\.key).sorted() == [
+                "m1/a.service", "m1/w@1.service", "m2/b.service", "m2/w@2.service",
+            ])
+        harness.starts = []
+        let status = RollingUpdateStatus(
+            before: ControllerHarness.text("v2", small),
+            hash: Controller.Edition(ControllerHarness.text("v1", large), restarts: 0).hash,
+            phase: .reverted)
+        harness.controller.remember(update: status, of: "w@.service")
+        try harness.want("w@.service", "v1", large)
+        try harness.settle()
+        #expect(harness.starts == ["w@2 v1"])
+        try harness.set("a", nil)
+        try harness.settle()
+        #expect(harness.starts == ["w@2 v1", "w@1 v1"])
+    }
+
     /// The copies with the new file keep failing on the other machine, and the old ones still run well.
     @Test func instancesThatFailedElsewhereStillRestartInTurn() throws {
         var harness = PlacementHarness()

@@ -29,7 +29,8 @@ package struct RollingUpdate: Equatable, Sendable {
         case pulling
         case healthy
         case failed(String)
-        /// The instance has ended, has lost its machine, or is no longer desired.
+        /// The instance has ended, has lost its machine, is no longer desired, or has no room for
+        /// the file of a rollback.
         case gone
     }
 

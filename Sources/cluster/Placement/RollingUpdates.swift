@@ -269,6 +269,8 @@ extension Controller {
         let unit = active.unitSpec.isGlobal ? active.name : try? UnitName(label)
         guard let unit else { return .gone }
         if let state = endState(of: unit, in: active.name.description) { return state }
+        // A rollback would go on after the deadline anyway.
+        if active.progress.isRollback, placement.keepsOldFile(unit) { return .gone }
         let revision = active.edition.revision(.running)
         let assignments = placement.statuses(of: unit).filter {
             active.unitSpec.isGlobal ? $0.machine == label : $0.assigned?.revision == revision
