@@ -268,6 +268,24 @@ extension ControllerHarness {
             home.count == 1 && cluster.places("web@2") == home && cluster.places("web@3") == home)
     }
 
+    @Test func aFollowerThatFailsBesideTheDataKeepsOneCopyElsewhere() throws {
+        var cluster = ControllerHarness.three()
+        let home = try cluster.start("db")
+        let others = cluster.machines.filter { $0 != home }
+        let options = "MachineOf=db.service"
+        try cluster.want("web", "v2", options)
+        try cluster.settle()
+        try cluster.report("web", .hopeless)
+        for (machine, version) in zip(others, ["v1", "v2"]) {
+            let edition = Controller.Edition(ControllerHarness.text(version, options), restarts: 0)
+            cluster.work.append(("\(machine)/web.service", edition, .running))
+            cluster.conditions["\(machine)/web.service"] = .up
+        }
+        try cluster.changeLeader()
+        try cluster.settle()
+        #expect(Set(cluster.places("web")) == [home, others[1]])
+    }
+
     @Test func aDryRunNamesTheVolume() throws {
         var cluster = ControllerHarness.three()
         let home = try cluster.start("db")

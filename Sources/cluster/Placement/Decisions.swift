@@ -255,13 +255,24 @@ extension Placement {
             target == .held
             || Successor.judge(job, on: place, in: &self, &decisions)
         let overlaps = kinds[jobs[job].kind!].need.lifecycle.overlaps
+        let kept = substitute(for: job, on: place)
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
             let isAway = machines.hosts[Int(assignment.host)].machine == nil
-            if isThere || !overlaps || !(assignment.isRunning || isAway) {
+            let isSurplus = kept != nil && assignment.host != kept
+            if isThere || isSurplus || !overlaps || !(assignment.isRunning || isAway) {
                 release(job, Int(assignment.host), &decisions)
             }
         }
+    }
+
+    /// The machine of the one healthy copy that stays while the unit keeps failing in its place,
+    /// where data may hold it for ever.
+    private func substitute(for job: Int, on place: Int) -> Int32? {
+        guard jobs[job].assignments[on: place]?.condition == .hopeless else { return nil }
+        return jobs[job].assignments.first {
+            $0.reported == .up && isSettled($0) && isSteady(job, $0)
+        }?.host
     }
 
     /// There is no place for it. Better at one that does not suit than nowhere, but where others need the
