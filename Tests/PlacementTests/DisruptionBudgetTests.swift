@@ -122,6 +122,23 @@ import UnitFiles
         #expect(restarts == 1, "\(decisions)")
     }
 
+    @Test func aMoveThatIsCalledOffFreesNoRoom() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
+        try harness.want("a", "Memory=1G")
+        try harness.want("b", "Memory=512M\nMachineMetadata=disk=ssd")
+        try harness.settle()
+        harness.machine("m2")
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30, isDraining: true)
+        try #require(
+            harness.placement.plan(at: harness.now).contains(.assign("a.service", to: "m2")))
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
+        try harness.want("b", "Memory=2G\nMachineMetadata=disk=ssd", revision: 2)
+        let decisions = harness.placement.plan(at: harness.now)
+        #expect(decisions.contains(.release("a.service", from: "m2")))
+        #expect(!decisions.contains(.assign("b.service", to: "m1")))
+    }
+
     @Test func whoIsNotToRunLeavesAtOnce() throws {
         var harness = PlacementHarness()
         harness.machine("m1")
