@@ -24,6 +24,39 @@ import Wire
         #expect(harness.calls.isEmpty && harness.watches == Dispatcher.prefixes.dropLast())
     }
 
+    @Test func aSlowWatchDoesNotBringBackAReplacedAssignment() throws {
+        var harness = DispatcherHarness()
+        func deliver(_ pairs: [KeyValue], under prefix: [UInt8]) {
+            let events = pairs.map { Event(type: .put, kv: $0) }
+            harness.send(.store(.update(prefix: prefix, .changes(events))))
+        }
+        func commit() -> [KeyValue] {
+            var pairs: [KeyValue] = []
+            while case .transact(let request)? = harness.calls[.commit] {
+                for case .put(let put)? in request.success.map(\.operation)
+                where put.key.starts(with: SystemKeys.assignments) {
+                    pairs.append(KeyValue(key: put.key, value: put.value))
+                }
+                harness.reply(.commit, .committed(true))
+            }
+            return pairs
+        }
+        let first = commit()
+        let unit = DesiredUnitRecord(text: "[Service]\nExecStart=/bin/new\n", target: .launched)
+        deliver(
+            [KeyValue(key: SystemKeys.units + Array("a.service".utf8), value: unit.encoded)],
+            under: SystemKeys.units)
+        let second = commit()
+        try #require(first.count == 1 && second.count == 1)
+        for pairs in [first, second] {
+            deliver(pairs, under: SystemKeys.assignments)
+            #expect(commit().isEmpty)
+        }
+        // The same value counts if another client writes it later.
+        deliver(first, under: SystemKeys.assignments)
+        #expect(commit() == second)
+    }
+
     @Test func aRestoreEndsTheLeadership() {
         var harness = DispatcherHarness()
         harness.send(.store(.clusterChanged))

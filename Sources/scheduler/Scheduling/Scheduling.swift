@@ -5,7 +5,8 @@
 ///
 /// - Leader/: `Dispatcher` campaigns and, while it leads, commits the plans of `Controller`.
 ///   `ClusterState` decodes what it watches, `LostMachineMonitor` probes machines whose record has
-///   expired, and `Auditor` reads the assignments again.
+///   expired, and `Auditor` reads the assignments again. `AssignmentEchoes` recognises its own
+///   outdated writes.
 /// - Agent/: `Agent` carries out the actions of `Reconciler`. `Registration` keeps machine names and
 ///   IDs unique, and `Fence` holds the locks of exclusive units. `UnitReports` adds restarts and pulls
 ///   to what is reported. `StandIn` stops units while no agent runs.

@@ -26,6 +26,8 @@ struct LeaderView {
     /// By unit and machine, the file that this leader has assigned last. Its watch may still deliver
     /// earlier assignments, which the store no longer has.
     private var decidedTexts: [String: [String: String]] = [:]
+    /// By "MACHINE/UNIT", this leader's assignments that its watch has not delivered yet.
+    private var undelivered: [String: [Assignment]] = [:]
     private var reports: [String: [String: UnitReport]] = [:]
     private var pendingReasons: [String: Verdict] = [:]
     private(set) var volumes: [[UInt8]: VolumeRecord] = [:]
@@ -48,7 +50,9 @@ struct LeaderView {
             runs[name] = record?.progress
         case SystemKeys.assignments:
             let (machine, unit) = SystemKeys.pair(key)!
-            set(unit.description, on: machine, LeaderView.read(value))
+            let assignment: Assignment? = LeaderView.read(value)
+            if let assignment, isSuperseded(assignment, name) { return }
+            set(unit.description, on: machine, assignment)
         case SystemKeys.reports:
             let (machine, unit) = SystemKeys.pair(key)!
             reports[unit.description, default: [:]][machine] = LeaderView.read(value)
@@ -63,6 +67,16 @@ struct LeaderView {
         members[unit] = desired.map {
             name.isTemplate ? (0..<Int($0.count)).map { name.instance($0 + 1) } : [name]
         }
+    }
+
+    /// A leader knows which of its own assignments it has replaced.
+    private mutating func isSuperseded(_ stored: Assignment, _ name: String) -> Bool {
+        let own = Assignment(text: stored.text, target: stored.target, restarts: stored.restarts)
+        guard let written = undelivered[name], let index = written.firstIndex(of: own) else {
+            return false
+        }
+        undelivered[name]!.removeFirst(index + 1)
+        return own != written.last
     }
 
     private mutating func updateResidents(_ unit: String, on machine: String) {
@@ -99,6 +113,7 @@ struct LeaderView {
                 text: edition.text, target: AssignmentTarget(target), restarts: edition.restarts)
             set(unit, on: machine, assignment)
             decidedTexts[unit, default: [:]][machine] = edition.text
+            undelivered["\(machine)/\(unit)", default: []].append(assignment)
         case .release(let unit, let machine):
             set(unit, on: machine, Assignment(target: .gone))
         case .explain(let unit, let reason):

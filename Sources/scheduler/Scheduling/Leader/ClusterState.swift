@@ -23,6 +23,7 @@ struct ClusterState {
     private(set) var markRevisions: [String: Int64] = [:]
     private var transfers = VolumeTransfers()
     private var hasNewTransfers = false
+    private var echoes = AssignmentEchoes()
     /// It fails once a move has held a unit, or taken its data elsewhere, unknown to this state.
     private(set) var volumeCondition = Compare(target: .mod, key: SystemKeys.volumeRevision)
 
@@ -77,6 +78,7 @@ struct ClusterState {
             setMachine(name, records[name], at: now)
         case .reboot(let name, let record)?: controller.set(reboot: record?.note, of: name, at: now)
         case .assignment(let unit, let machine, let assignment)?:
+            if isStored, echoes.isSuperseded(pair) { return auditor.noteChange(on: machine) }
             setAssignment(assignment, of: unit, on: machine)
         case .report(let unit, let machine, let report)?: setReport(report, of: unit, on: machine)
         case .volume(let record, let isStored)?:
@@ -104,10 +106,12 @@ struct ClusterState {
     mutating func operation(for decision: Controller.Decision, at time: UInt64) -> Operation? {
         switch decision {
         case .assign(let unit, let machine, _, _):
-            return decision.operation(
+            let write = decision.operation(
                 at: time, machineID: controller.placement.requiredID(of: machine, for: unit),
                 grants: grants.grants(of: unit, on: machine, transfers),
                 confinement: confined.record(of: unit))
+            echoes.expect(write)
+            return write
         case .bind(let binding):
             let record = grants.record(for: binding, at: time, records)
             return .put(record.key, record.encoded)
