@@ -113,6 +113,7 @@ struct InvariantChecker {
                 views.contains { $0.obstacle(name, unitSpec, on: node.name, world) != nil }
                     || view.isReplaced(name, unitSpec, on: node.name, world)
                     || UnitBehavior(desired.text).alwaysFails(node.name)
+                    || UnitBehavior(desired.text).isBroken
             }
     }
 
