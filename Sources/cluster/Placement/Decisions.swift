@@ -255,7 +255,7 @@ extension Placement {
             target == .held
             || Successor.judge(job, on: place, in: &self, &decisions)
         let overlaps = kinds[jobs[job].kind!].need.lifecycle.overlaps
-        let kept = substitute(for: job, on: place)
+        let kept = RemainingCopies.substitute(for: job, on: place, in: &self)
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
             let isAway = machines.hosts[Int(assignment.host)].machine == nil
@@ -264,15 +264,6 @@ extension Placement {
                 release(job, Int(assignment.host), &decisions)
             }
         }
-    }
-
-    /// The machine of the one healthy copy that stays while the unit keeps failing in its place,
-    /// where data may hold it for ever.
-    private func substitute(for job: Int, on place: Int) -> Int32? {
-        guard jobs[job].assignments[on: place]?.condition == .hopeless else { return nil }
-        return jobs[job].assignments.first {
-            $0.reported == .up && isSettled($0) && isSteady(job, $0)
-        }?.host
     }
 
     /// There is no place for it. Better at one that does not suit than nowhere, but where others need the

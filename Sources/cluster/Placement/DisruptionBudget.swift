@@ -68,20 +68,9 @@ extension Placement {
         let away = families[family].disruptions
         guard !away.isEmpty else { return 0 }
         let others = Set(others.compactMap { places[$0] })
-        return away.count { !others.contains($0.job) && !keepsOldFile(Int($0.job)) }
-    }
-
-    /// Whether it runs well with an earlier unit file, because the desired one fits on no machine.
-    func keepsOldFile(_ unit: UnitName) -> Bool {
-        places[unit.description].map { keepsOldFile(Int($0)) } ?? false
-    }
-
-    private func keepsOldFile(_ job: Int) -> Bool {
-        let assignments = jobs[job].assignments
-        return !assignments.contains { $0.assigned?.revision == jobs[job].revision }
-            && assignments.contains {
-                isSettled($0) && machines.hosts[Int($0.host)].cramped.contains(Int32(job))
-            }
+        return away.count {
+            !others.contains($0.job) && !RemainingCopies.keepsOldFile(Int($0.job), in: self)
+        }
     }
 
     /// Who is back, or has been away for too long, is counted no more.

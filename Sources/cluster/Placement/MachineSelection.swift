@@ -266,20 +266,12 @@ extension Placement {
         if kinds[kind].need.isGlobal { return nil }
         for other in machines.hosts[host].jobs.map({ Int($0) }) where other != job {
             if let theirs = jobs[other].assignments[on: host]?.kind, isLeaving(other, host),
-                !mayStayAfterAll(other, host)
+                !RemainingCopies.mayStay(other, on: host, in: &self)
             {
                 capacity.add(kinds[theirs].weight, -1)
             }
         }
         return capacity.excess(with: kinds[kind].weight)
-    }
-
-    /// Whether the reason for its move is gone, so that its turn in this plan will call the move off.
-    private mutating func mayStayAfterAll(_ job: Int, _ host: Int) -> Bool {
-        let assignment = jobs[job].assignments[on: host]!
-        return jobs[job].isDirty && jobs[job].target != nil && assignment.isAssigned
-            && assignment.kind == jobs[job].kind && isSteady(job, assignment)
-            && obstacle(job, host) == nil
     }
 
     /// What others there have against it, or it against them; `job` is it if it is there itself.

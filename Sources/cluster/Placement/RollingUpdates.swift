@@ -270,7 +270,11 @@ extension Controller {
         guard let unit else { return .gone }
         if let state = endState(of: unit, in: active.name.description) { return state }
         // A rollback would go on after the deadline anyway.
-        if active.progress.isRollback, placement.keepsOldFile(unit) { return .gone }
+        if active.progress.isRollback, let job = placement.places[unit.description],
+            RemainingCopies.keepsOldFile(Int(job), in: placement)
+        {
+            return .gone
+        }
         let revision = active.edition.revision(.running)
         let assignments = placement.statuses(of: unit).filter {
             active.unitSpec.isGlobal ? $0.machine == label : $0.assigned?.revision == revision
