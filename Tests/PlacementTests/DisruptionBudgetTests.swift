@@ -77,6 +77,32 @@ import UnitFiles
         #expect(harness.starts == ["w@1 v2"])
     }
 
+    @Test func aRollbackPassesOverAnInstanceWithoutRoom() throws {
+        var harness = ControllerHarness()
+        harness.add("m1", "m2")
+        let (small, large) = ("Count=2\nMemory=1G", "Count=2\nMemory=3G")
+        for (name, options) in [("w@.service", small), ("a", "Memory=7G"), ("b", "Memory=5G")] {
+            try harness.want(name, "v2", options)
+            try harness.settle()
+        }
+        try #require(
+            harness.work.map(\.key).sorted() == [
+                "m1/a.service", "m1/w@1.service", "m2/b.service", "m2/w@2.service",
+            ])
+        harness.starts = []
+        let status = RollingUpdateStatus(
+            before: ControllerHarness.text("v2", small),
+            hash: Controller.Edition(ControllerHarness.text("v1", large), restarts: 0).hash,
+            phase: .reverted)
+        harness.controller.remember(update: status, of: "w@.service")
+        try harness.want("w@.service", "v1", large)
+        try harness.settle()
+        #expect(harness.starts == ["w@2 v1"])
+        try harness.set("a", nil)
+        try harness.settle()
+        #expect(harness.starts == ["w@2 v1", "w@1 v1"])
+    }
+
     /// The copies with the new file keep failing on the other machine, and the old ones still run well.
     @Test func instancesThatFailedElsewhereStillRestartInTurn() throws {
         var harness = PlacementHarness()
@@ -94,6 +120,23 @@ import UnitFiles
         let decisions = harness.placement.plan(at: harness.now)
         let restarts = decisions.count { if case .assign(_, "m1") = $0 { true } else { false } }
         #expect(restarts == 1, "\(decisions)")
+    }
+
+    @Test func aMoveThatIsCalledOffFreesNoRoom() throws {
+        var harness = PlacementHarness()
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
+        try harness.want("a", "Memory=1G")
+        try harness.want("b", "Memory=512M\nMachineMetadata=disk=ssd")
+        try harness.settle()
+        harness.machine("m2")
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30, isDraining: true)
+        try #require(
+            harness.placement.plan(at: harness.now).contains(.assign("a.service", to: "m2")))
+        harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
+        try harness.want("b", "Memory=2G\nMachineMetadata=disk=ssd", revision: 2)
+        let decisions = harness.placement.plan(at: harness.now)
+        #expect(decisions.contains(.release("a.service", from: "m2")))
+        #expect(!decisions.contains(.assign("b.service", to: "m1")))
     }
 
     @Test func whoIsNotToRunLeavesAtOnce() throws {

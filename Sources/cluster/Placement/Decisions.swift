@@ -255,10 +255,12 @@ extension Placement {
             target == .held
             || Successor.judge(job, on: place, in: &self, &decisions)
         let overlaps = kinds[jobs[job].kind!].need.lifecycle.overlaps
+        let kept = RemainingCopies.substitute(for: job, on: place, in: &self)
         for assignment in jobs[job].assignments
         where assignment.host != place && assignment.isAssigned {
             let isAway = machines.hosts[Int(assignment.host)].machine == nil
-            if isThere || !overlaps || !(assignment.isRunning || isAway) {
+            let isSurplus = kept != nil && assignment.host != kept
+            if isThere || isSurplus || !overlaps || !(assignment.isRunning || isAway) {
                 release(job, Int(assignment.host), &decisions)
             }
         }

@@ -68,7 +68,9 @@ extension Placement {
         let away = families[family].disruptions
         guard !away.isEmpty else { return 0 }
         let others = Set(others.compactMap { places[$0] })
-        return away.count { !others.contains($0.job) }
+        return away.count {
+            !others.contains($0.job) && !RemainingCopies.keepsOldFile(Int($0.job), in: self)
+        }
     }
 
     /// Who is back, or has been away for too long, is counted no more.

@@ -265,7 +265,9 @@ extension Placement {
         // What is everywhere has nowhere to go.
         if kinds[kind].need.isGlobal { return nil }
         for other in machines.hosts[host].jobs.map({ Int($0) }) where other != job {
-            if let theirs = jobs[other].assignments[on: host]?.kind, isLeaving(other, host) {
+            if let theirs = jobs[other].assignments[on: host]?.kind, isLeaving(other, host),
+                !RemainingCopies.mayStay(other, on: host, in: &self)
+            {
                 capacity.add(kinds[theirs].weight, -1)
             }
         }

@@ -324,10 +324,11 @@ package struct Reconciler: Equatable, Sendable {
             if !state.isRunning || state.active == "deactivating" {
                 entry.isStartedBySystemd = false
             }
-            // Until systemd has accepted a restart, it reports on the old process.
+            // Until systemd has accepted a job, it reports on the old process.
             let isOldProcess =
                 entry.isBusy && entry.isReturning && entry.state.hasProcess && state.hasProcess
-            if state.hasBegun, !isOldProcess {
+            let isOldFailure = entry.isBusy && state.active == "failed"
+            if state.hasBegun, !isOldProcess, !isOldFailure {
                 entry.isDependencyBack = false
                 if entry.awaitsJob { entry.began() }
                 if entry.desired?.isStarted == true, state.isRunning { entry.trouble = "" }
@@ -466,6 +467,7 @@ package struct Reconciler: Equatable, Sendable {
         entry.trouble = reason
         entry.startRequest = .known
         entry.isTurning = false
+        entry.isReturning = false
         entry.awaitsJob = false
         guard let target = entry.desired?.target else { return }
         entry.installed = 0
@@ -578,10 +580,14 @@ package struct Reconciler: Equatable, Sendable {
 
     package mutating func plan(at now: Instant) -> [Action] {
         planned = now
-        guard isListed, !isReloading else { return [] }
-        // One that was not answered comes first: nothing is started that systemd has not read.
-        if mustReload { return reload() }
+        guard isListed else { return [] }
         var actions: [Action] = []
+        // One that was not answered comes first: nothing is started that systemd has not read.
+        if isReloading || mustReload {
+            // A reload can take seconds, and the next agent process would repeat an unsaved restart.
+            for name in names where dirty.contains(name) { save(name, &actions) }
+            return isReloading ? actions : actions + reload()
+        }
         for name in names where entries[name]!.isTurning && entries[name]!.moving <= now {
             change(name) { $0.isTurning = false }
         }
@@ -608,8 +614,8 @@ package struct Reconciler: Equatable, Sendable {
         return [.reload]
     }
 
-    private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
-        // What is about to begin cannot be ended yet, and must not be forgotten.
+    /// Saves what systemd has done with a start, and whatever else is due.
+    private mutating func save(_ name: String, _ actions: inout [Action]) {
         guard var entry = entries[name], !entry.isBusy else { return }
         if entry.isStartUnsaved {
             entry.isStartUnsaved = false
@@ -627,6 +633,12 @@ package struct Reconciler: Equatable, Sendable {
             take(name, &entry, isNoted, &actions)
             entries[name] = entry
         }
+    }
+
+    private mutating func settle(_ name: String, at now: Instant, _ actions: inout [Action]) {
+        save(name, &actions)
+        // What is about to begin cannot be ended yet, and must not be forgotten.
+        guard var entry = entries[name], !entry.isBusy else { return }
         guard entry.state.isRunning || !entry.isTurning else { return }
         if entry.isStray, !entry.state.isRunning, !entry.awaitsJob { entry.desired?.target = nil }
         guard let desired = entry.desired else { return forget(name) }
