@@ -262,7 +262,7 @@ let package = Package(
             [
                 "Readiness", "ImageCatalog", "Containers", "IngressModel", "VolumeControl",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
-                "Logs", "Wire", "Base",
+                "ServiceRegistration", "Logs", "Wire", "Base",
             ]),
         library(
             "cluster/ProjectOperations",

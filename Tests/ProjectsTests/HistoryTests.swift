@@ -208,14 +208,17 @@ import Wire
     @Test mutating func secretsLastAsLongAsTheirVersions() throws {
         for number in 1...12 { try deploy(password: "\(number)") }
         #expect(history.entries.map(\.version) == Array((3...12).reversed()))
-        #expect(
-            secrets == Set((3...12).map { "key.\($0)" }) && cluster.record?.secrets == ["key.12"])
-        try rollBack(to: 3)
-        #expect(secrets.contains("key.3") && cluster.record?.secrets == ["key.3"])
-        try deploy(password: "3")
-        #expect(cluster.record?.version == 13)
-        cluster.put(SystemKeys.secrets + "shop:key.5".utf8, nil)
-        #expect(refusal(to: 5).contains("its secret 'shop:key.5' was removed"))
+        #expect(secrets == Set((3...12).map { "key.\($0)" } + [ReplacedSecrets.name]))
+        #expect(cluster.record?.secrets.sorted() == [ReplacedSecrets.name, "key.12"])
+        try cluster.deploy(release(1))
+        try rollBack(to: 6)
+        #expect(secrets.contains("key.6"))
+        #expect(cluster.record?.secrets.sorted() == [ReplacedSecrets.name, "key.6"])
+        try deploy(password: "6")
+        #expect(cluster.record?.version == 14)
+        try cluster.deploy(release(1))
+        cluster.put(SystemKeys.secrets + "shop:key.8".utf8, nil)
+        #expect(refusal(to: 8).contains("its secret 'shop:key.8' was removed"))
         try cluster.down()
         cluster.settle()
         #expect(

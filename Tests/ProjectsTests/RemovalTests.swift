@@ -106,9 +106,12 @@ private typealias T = TestCluster
         try deploy(2, "crash", &cluster)
         #expect(
             cluster.view.desiredStates["shop:db.service"]?.text.contains("db_password.1:") == true)
-        #expect(stored(cluster) == ["db_password.1": [1], "db_password.2": [2]])
+        let values = { (cluster: TestCluster) in
+            stored(cluster).filter { $0.key != ReplacedSecrets.name }
+        }
+        #expect(values(cluster) == ["db_password.1": [1], "db_password.2": [2]])
         try deploy(3, "ok 0", &cluster)
-        #expect(stored(cluster) == ["db_password.1": [1], "db_password.3": [3]])
+        #expect(values(cluster) == ["db_password.1": [1], "db_password.3": [3]])
         try cluster.down()
         cluster.settle()
         #expect(stored(cluster).isEmpty && cluster.record == nil)

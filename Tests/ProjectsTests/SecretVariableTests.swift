@@ -82,18 +82,18 @@ import Wire
         #expect(texts[0] == texts[1] && texts[0].contains("\nSecretEnvironment=A:1\n"))
     }
 
-    @Test mutating func aRollbackGetsTheValuesOfItsTime() throws {
-        try up(web("A=1"))
+    @Test mutating func aRollbackGetsOnlyTheValuesThatAreGoneFromItsTime() throws {
+        try up(web("A=1 B=1"))
         try up(web("A=2"))
         try up(web("A=3", "crash"))
         #expect(cluster.record?.phase == .rolledBack && values == ["A": "2"])
         try rollBack(to: 1)
-        #expect(values == ["A": "1"])
+        #expect(values == ["A": "2", "B": "1"])
     }
 
     @Test mutating func valuesGoWithTheirLastVersion() throws {
         for number in 1...12 { try up(web("A=\(number)")) }
-        #expect(Set(secrets.keys) == Set((3...12).map { "web.env.\($0)" }))
+        #expect(Set(secrets.keys) == Set((3...12).map { "web.env.\($0)" } + [ReplacedSecrets.name]))
         try cluster.down()
         cluster.settle()
         #expect(secrets.isEmpty)
@@ -126,7 +126,7 @@ import Wire
         #expect(next(cluster) == nil && !isExposed)
         #expect(history.entries[0].fingerprint == history.entries[1].fingerprint)
         try rollBack(to: 1)
-        #expect(values == ["A": "planted-1", "OLD": "planted-0"] && !isExposed)
+        #expect(values == ["A": "planted-2", "OLD": "planted-0"] && !isExposed)
         try cluster.down()
         cluster.settle()
         #expect(secrets.isEmpty)

@@ -42,8 +42,10 @@ struct TestCluster {
     func rollback(to version: UInt64?, secrets: Set<String> = []) throws(PlanRefusal) -> Rollback {
         let history = DeploymentHistory(of: "shop", view)
         let key = try Rollback.target(version, in: history).unitsKey
+        let values = secrets.map { ($0, store[history.keys.secret($0)]?.value ?? []) }
         return try Rollback(
-            to: version, in: history, units: store[key], secrets: secrets, by: "ann",
+            to: version, in: history, units: store[key],
+            secrets: Dictionary(uniqueKeysWithValues: values), by: "ann",
             id: 1_000 + second, at: now)
     }
 

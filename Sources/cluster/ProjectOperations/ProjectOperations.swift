@@ -84,7 +84,7 @@ package struct ProjectOperations {
         prepare(with: Rollback.kinds, else: then) { view, user throws(PlanRefusal) in
             let history = DeploymentHistory(of: project, view)
             let key = try Rollback.target(version, in: history).unitsKey
-            let plan = { (units: KeyValue?, secrets: Set<String>?) throws(RequestError) in
+            let plan = { (units: KeyValue?, secrets: [String: [UInt8]]?) throws(RequestError) in
                 do throws(PlanRefusal) {
                     let rollback = try Rollback(
                         to: version, in: history, units: units, secrets: secrets, by: user,
@@ -97,29 +97,30 @@ package struct ProjectOperations {
             caller.client.range(
                 RangeRequest(key: key), caller.policy,
                 then: onSuccess(of: "read the history of '\(project)'", else: then) { answer in
-                    secretNames(
-                        then: onSuccess(else: then) { names throws(RequestError) in
-                            try plan(answer.kvs.first, names)
+                    readSecrets(
+                        then: onSuccess(else: then) { secrets throws(RequestError) in
+                            try plan(answer.kvs.first, secrets)
                         })
                 })
         }
     }
 
-    /// Nil if the role may not list them.
-    private func secretNames(then: @escaping Completion<Set<String>?>) {
+    /// Nil if the role may not read them.
+    private func readSecrets(then: @escaping Completion<[String: [UInt8]]?>) {
         let prefix = SystemKeys.secrets + Array("\(project):".utf8)
-        var request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
-        request.keysOnly = true
-        var names: Set<String> = []
+        let request = RangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        var secrets: [String: [UInt8]] = [:]
         let add = { (part: RangeResponse) in
-            names.formUnion(
-                part.kvs.map { String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self) })
+            for pair in part.kvs {
+                secrets[String(decoding: pair.key.dropFirst(prefix.count), as: UTF8.self)] =
+                    pair.value
+            }
         }
         caller.client.scan(request, caller.policy, onPart: add) { outcome in
-            guard case .failure(let failure) = outcome else { return then(.success(names)) }
+            guard case .failure(let failure) = outcome else { return then(.success(secrets)) }
             then(
                 failure.code == .notPermitted
-                    ? .success(nil) : .failure(.call("list the secrets of '\(project)'", failure)))
+                    ? .success(nil) : .failure(.call("read the secrets of '\(project)'", failure)))
         }
     }
 
@@ -131,6 +132,7 @@ package struct ProjectOperations {
             planRollback(
                 to: version,
                 then: onSuccess(else: planned) { rollback throws(RequestError) in
+                    if let refusal = rollback.refusal { throw .failed(refusal) }
                     if let new = rollback.warnings.first(where: { !accepted.contains($0) }) {
                         throw .failed("nothing was changed, because this was not confirmed: \(new)")
                     }

@@ -32,7 +32,7 @@ package struct DeploymentPlan {
 
         private static func settings(_ text: String) -> [String: [String]] {
             Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }, by: title)
-                .mapValues { $0.map { "\($0.section) \($0.value)" } }
+                .mapValues { $0.map { "\($0.section) \($0.canonicalValue)" } }
         }
 
         private static func title(of setting: UnitFile.Setting) -> String {
@@ -66,9 +66,10 @@ package struct DeploymentPlan {
     /// The services that have no running container for a while.
     package private(set) var outages: [Outage] = []
 
-    private let keys: ProjectKeys
-    private let previous: ProjectRecord
-    private let view: ClusterView
+    let keys: ProjectKeys
+    let previous: ProjectRecord
+    let view: ClusterView
+    let secrets: ProjectSecrets
     /// The project's volumes before this deployment.
     let existing: Set<UnitVolume>
     /// A machine that would give each start a fresh copy of a relative mount.
@@ -81,6 +82,7 @@ package struct DeploymentPlan {
         keys = ProjectKeys(project: request.project)
         previous = view.projects[request.project] ?? ProjectRecord(phase: .deployed)
         (self.view, record) = (view, previous)
+        secrets = request.secrets
         existing = view.volumes(ofProject: request.project)
         forgetfulMachine = view.forgetfulMachine
         try checkCluster()
@@ -127,7 +129,7 @@ package struct DeploymentPlan {
             record.setPending(
                 pulled.filter { previous.pendingDigest(of: ImageName($0.tagged)) != nil })
         }
-        try write(request.reusesUnits ? nil : request.secrets)
+        try write(request.reusesUnits && secrets.added.isEmpty ? nil : secrets)
     }
 
     /// The services for which `auto_update` is turned on or off.
@@ -374,6 +376,10 @@ package struct DeploymentPlan {
             }
             .map(keys.texts)
         writes = secrets?.writes(keys, used: usedSecrets, owned: &record.secrets) ?? []
+        if let write = replacedSecretsWrite {
+            writes.append(write)
+            record.secrets = (record.secrets + [ReplacedSecrets.name]).withoutRepeats
+        }
         writes += stale.map { GuardedWrite(key: $0, operation: .delete($0)) }
         writes += changed.map {
             let (key, texts) = (
@@ -395,7 +401,8 @@ package struct DeploymentPlan {
             [entry.wanted, entry.before].compactMap { $0.map { (entry.name, $0.text) } }
         }
         return Set(
-            keys.secrets(usedIn: view) + planned.flatMap { UnitFile($1).neededSecrets(of: $0) })
+            keys.secrets(usedIn: view) + planned.flatMap { UnitFile($1).neededSecrets(of: $0) }
+                + [ReplacedSecrets.name])
     }
 }
 

@@ -45,7 +45,7 @@ package struct DeploymentRequest {
     var autoUpdated: [String] = []
     package var origin = DeploymentOrigin()
 
-    /// Its units come from the cluster, so they say nothing new about a tag or a secret.
+    /// Its units come from the cluster, so they say nothing new about a tag.
     var reusesUnits: Bool { origin.verb == .rollback || origin.verb == .scale }
 
     package init(_ project: String, _ services: [Service]) {

@@ -13,7 +13,7 @@ package struct ProjectSecrets {
     /// By the names in the Compose file.
     package private(set) var names: [String: String] = [:]
     private(set) var added: [(name: String, value: [UInt8])] = []
-    private var stored: [String: [UInt8]] = [:]
+    private(set) var stored: [String: [UInt8]] = [:]
     private var owned: [String] = []
 
     /// `stored` has the secrets of the project's namespace, and `owned` those that it has written.
@@ -62,12 +62,13 @@ package struct ProjectSecrets {
     }
 
     /// Nil if the unit has none of the variables. One whose value is stored already keeps its version,
-    /// so that a plan names only those that change.
-    mutating func concealing(_ names: Set<String>, in text: String, of service: String)
-        throws(PlanRefusal) -> String?
-    {
+    /// so that a plan names only those that change. `values` replace those in the text.
+    mutating func concealing(
+        _ names: Set<String>, in text: String, of service: String,
+        taking values: [String: [UInt8]] = [:]
+    ) throws(PlanRefusal) -> String? {
         let plain = PlainVariables(text)
-        let wanted = plain.values.filter { names.contains($0.key) }
+        let wanted = plain.values.filter { names.contains($0.key) }.merging(values) { $1 }
         guard !wanted.isEmpty else { return nil }
         let stem = ProjectSecrets.stem(of: service + ".env")
         let earlier = (stored.sorted { $0.key < $1.key }.map { (name: $0, value: $1) } + added)

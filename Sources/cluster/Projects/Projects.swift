@@ -12,6 +12,8 @@
 /// - `ServiceSwitch` starts, stops and restarts services, and `OneOffRun` runs one more container.
 /// - `DeploymentHistory` keeps the last deployments. `Rollback` returns to one, and `ServiceScaling`
 ///   changes a number of replicas, both without the Compose file.
+/// - `VolumePolicies`, `DomainAccess`, `ReplacedSecrets` and `RunningCommit` find what a plan would
+///   take away, and `KeptProtection` spares a rollback that.
 /// - `ForwardTarget` is the container that a forwarded port leads to.
 /// - `ProjectRemoval` takes a project down, and `ProjectVolumes` deletes its volumes on request.
 ///
@@ -28,7 +30,8 @@
 /// - The controller writes nothing outside the project's namespace, and never deletes a volume.
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
-/// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `Logs`, `UnitFiles`, `Wire`, `Base`.
+/// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `Logs`, `ServiceRegistration`,
+/// `UnitFiles`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
 internal import Base
 package import ClusterModel

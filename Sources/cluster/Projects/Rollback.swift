@@ -7,7 +7,7 @@ internal import UnitFiles
 package import Wire
 
 /// The deployment that brings back the units of an earlier one. It builds nothing, runs no job, and
-/// leaves the volumes as they are.
+/// leaves the volumes, their copies and backups, the secrets and the access to domains as they are.
 package struct Rollback {
     package let target: DeploymentRecord
     package let plan: DeploymentPlan
@@ -15,6 +15,10 @@ package struct Rollback {
     package let jobsSince: [String]
     /// The pulled images that were waiting for the next `up`, and no longer do.
     private let droppedPulls: [String]
+    /// What stays as it is now, although the target had it otherwise.
+    private let kept: [String]
+    /// Why it would do nothing, although the project does not run what the target ran.
+    package private(set) var refusal: String?
     /// What takes the operator's confirmation.
     package private(set) var warnings: [String] = []
     package private(set) var writes: [GuardedWrite] = []
@@ -52,10 +56,10 @@ package struct Rollback {
     }
 
     /// `units` is the pair at the target's `unitsKey`, and `secrets` are the namespace's, unless the user
-    /// may not list them. `id` is random, and `now` counts from 1970.
+    /// may not read them. `id` is random, and `now` counts from 1970.
     package init(
-        to version: UInt64?, in history: DeploymentHistory, units: KeyValue?, secrets: Set<String>?,
-        by user: String, id: UInt64, at now: Instant
+        to version: UInt64?, in history: DeploymentHistory, units: KeyValue?,
+        secrets: [String: [UInt8]]?, by user: String, id: UInt64, at now: Instant
     ) throws(PlanRefusal) {
         let (project, view) = (history.keys.project, history.view)
         target = try Rollback.target(version, in: history).entry
@@ -66,6 +70,15 @@ package struct Rollback {
         }
         var request = DeploymentRequest(
             project, stored.units.compactMap { .init($0, history.keys) })
+        let protection = try KeptProtection(
+            request.services.map { ServiceUnit($0.name, $0.unit, text: $0.text) },
+            present: Rollback.presentUnits(history), values: secrets ?? [:],
+            owned: view.projects[project]?.secrets ?? [], ownedEarlier: target.secrets)
+        for (index, unit) in protection.units.enumerated() {
+            request.services[index].text = unit.text
+        }
+        request.secrets = protection.secrets
+        kept = protection.kept
         request.removesOrphans = true
         request.origin = DeploymentOrigin(
             verb: .rollback, user: user, commit: target.origin?.commit ?? "", target: target.version
@@ -77,8 +90,10 @@ package struct Rollback {
         droppedPulls =
             plan.writes.isEmpty
             ? [] : view.projects[project]?.pendingImages.filter { !waiting.contains($0) } ?? []
-        try check(stored, secrets, project, view)
-        warnings = plan.startsWithoutData.map {
+        if secrets != nil { try checkSecrets(of: protection, project) }
+        try checkImages(stored, project, view)
+        warnings = (plan.losses + (secrets == nil ? unreadVariables : [])).map { "this \($0)" }
+        warnings += plan.startsWithoutData.map {
             "this starts \($0). The data stays on its machine, unused"
         }
         warnings += plan.startsEmpty(view, of: project).map {
@@ -99,17 +114,59 @@ package struct Rollback {
                 "the failed version \(record.version) was rolled back already. This goes further back, "
                     + "to version \(target.version)")
         }
+        if plan.changedServices.isEmpty, !plan.previous.isActive, !kept.isEmpty,
+            history.current?.origin?.target != target.version
+        {
+            refusal =
+                "\(failure(project)): it differs only in \(kept.abridged), which a rollback keeps. "
+                + "Change that in the project's files, and run 'martlet compose up'"
+        }
         guard !plan.writes.isEmpty else { return }
         writes = plan.writes + [GuardedWrite(key: units.key, revision: units.modRevision)]
     }
 
-    private func check(
-        _ units: DeployedUnits, _ secrets: Set<String>?, _ project: String, _ view: ClusterView
-    ) throws(PlanRefusal) {
-        let start = "cannot return to version \(target.version) of '\(project)'"
-        if let secrets, let missing = units.secrets.first(where: { !secrets.contains($0) }) {
-            throw .failed("\(start): its secret '\(project):\(missing)' was removed")
+    /// Those of the last deployment that ended. What one under way brings may be why it hangs.
+    private static func presentUnits(_ history: DeploymentHistory) -> [ServiceUnit] {
+        let (view, record) = (history.view, history.view.projects[history.keys.project])
+        return (record?.services ?? []).compactMap { service in
+            let texts = record?.isActive == true ? view.projectUnits[service.unit] : nil
+            guard let name = history.keys.unit(of: service),
+                let state = texts == nil ? view.state(ofUnit: service.unit) : texts?.before
+            else { return nil }
+            return ServiceUnit(service.name, name, text: state.text)
         }
+    }
+
+    /// A role that may not read the secrets cannot keep the variables, but their versions show a change.
+    private var unreadVariables: [String] {
+        plan.entries.flatMap { entry -> [SecretUse] in
+            let now = UnitFile(entry.stored?.text ?? "").secretVariables
+            return UnitFile(entry.wanted?.text ?? "").secretVariables.filter { variable in
+                now.contains { $0.name == variable.name && $0.version != variable.version }
+            }.map {
+                SecretUse(
+                    service: entry.service.name, title: SecretUse.title(ofVariable: $0.name),
+                    value: [])
+            }
+        }.returnPhrases
+    }
+
+    private func failure(_ project: String) -> String {
+        "cannot return to version \(target.version) of '\(project)'"
+    }
+
+    private func checkSecrets(of protection: KeptProtection, _ project: String) throws(PlanRefusal)
+    {
+        let known = Set(protection.secrets.stored.keys).union(protection.secrets.added.map(\.name))
+        let needed = protection.units.flatMap { $0.file.neededSecrets(of: $0.name) }
+        guard let missing = needed.first(where: { !known.contains($0) }) else { return }
+        throw .failed("\(failure(project)): its secret '\(project):\(missing)' was removed")
+    }
+
+    private func checkImages(_ units: DeployedUnits, _ project: String, _ view: ClusterView)
+        throws(PlanRefusal)
+    {
+        let start = failure(project)
         let changed = DeployedUnits(
             units: units.units.filter { plan.changedServices.contains($0.service?.name ?? "") })
         // No registry has a pushed image.
@@ -142,6 +199,7 @@ package struct Rollback {
             : "\(names) \(jobsSince.count == 1 ? "has" : "have") run since version \(target.version), "
                 + "and the effects stay; the rollback runs no job"
         return [jobs, "the volumes stay as they are"]
+            + (kept.isEmpty ? [] : ["the rollback keeps what is set now: \(kept.abridged)"])
             + droppedPulls.map {
                 "the next 'up' does not deploy '\(ServiceImage.shortened($0))' unless you pull it again"
             }
@@ -153,6 +211,7 @@ package struct Rollback {
                 JSON([
                     "service": .string(entry.service.name), "action": .string($0.rawValue),
                     "changes": .strings(entry.details),
+                    "values": .array(plan.values(of: entry).map(\.json)),
                 ])
             }
         }

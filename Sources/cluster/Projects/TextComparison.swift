@@ -25,10 +25,19 @@ struct TextComparison {
 
     private func isAlike(apartFrom section: String?) -> Bool {
         let settings = files.map { file in
-            file.settings.filter { !isIgnored($0) && $0.section != section }
-                .map { [$0.section, $0.key, $0.value] }
+            TextComparison.canonical(
+                file.settings.filter { !isIgnored($0) && $0.section != section })
         }
         return settings[0] == settings[1] && updatesAlike
+    }
+
+    /// A rollback writes the policies of volumes and the options of domains in an order of its own.
+    private static func canonical(_ settings: [UnitFile.Setting]) -> [[String]] {
+        let policies = ["Standby", "Backup"]
+        let ordered =
+            settings.filter { !policies.contains($0.key) }
+            + policies.flatMap { key in settings.filter { $0.key == key } }
+        return ordered.map { [$0.section, $0.key, $0.canonicalValue] }
     }
 
     /// Whether the stored file is of a release that looked at no image and gave a container none of

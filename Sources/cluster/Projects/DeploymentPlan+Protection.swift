@@ -1,0 +1,78 @@
+internal import Base
+internal import ClusterModel
+internal import Records
+internal import UnitFiles
+internal import Wire
+
+/// What a deployment means for standby copies, backups, the access to domains, and secrets.
+extension DeploymentPlan {
+    /// A phrase for each protection that the project loses, such as "deletes the standby copy of the
+    /// volume 'shop_data'". That takes the operator's confirmation.
+    package var losses: [String] {
+        guard !writes.isEmpty else { return [] }
+        let (old, new) = (presentUnits, units(\.wanted))
+        return VolumePolicies(old).losses(to: VolumePolicies(new), existing: existing)
+            + DomainAccess(old).losses(to: DomainAccess(new))
+            + replacedSecrets.returning(
+                uses(new), after: uses(old), others: digestsOfHistory(old, new)
+            ).returnPhrases
+    }
+
+    /// The same for the new restrictions and secrets that go again if the deployment fails. They may be
+    /// why it has failed, so all of it is undone.
+    package var lossesByFailure: [String] {
+        let (new, old) = (units(\.wanted), units(\.before))
+        return DomainAccess(new).losses(to: DomainAccess(old))
+            + ReplacedSecrets.replaced(uses(new), by: uses(old)).returnPhrases
+    }
+
+    /// Remembers the values that this deployment replaces. Nil if there are none.
+    var replacedSecretsWrite: GuardedWrite? {
+        guard !secrets.stored.isEmpty, record.origin?.verb != .rollback else { return nil }
+        var next = replacedSecrets
+        next.add(ReplacedSecrets.replaced(uses(presentUnits), by: uses(units(\.wanted))))
+        guard next != replacedSecrets else { return nil }
+        let key = keys.secret(ReplacedSecrets.name)
+        return GuardedWrite(key: key, operation: .put(key, next.encoded))
+    }
+
+    func units(_ state: (Entry) -> ProjectUnitState?) -> [ServiceUnit] {
+        entries.compactMap { entry in
+            state(entry).map { ServiceUnit(entry.service.name, entry.name, text: $0.text) }
+        }
+    }
+
+    /// What a failed deployment has written is on its way out.
+    private var presentUnits: [ServiceUnit] {
+        units { previous.phase == .rollingBack ? $0.before : $0.stored }
+    }
+
+    private var replacedSecrets: ReplacedSecrets {
+        ReplacedSecrets(stored: secrets.stored[ReplacedSecrets.name])
+    }
+
+    private func uses(_ units: [ServiceUnit]) -> [SecretUse] {
+        SecretUse.all(
+            of: units, secrets.stored.merging(secrets.added.map { ($0.name, $0.value) }) { $1 })
+    }
+
+    /// Of the values that only the history needs. An earlier release has recorded no others.
+    private func digestsOfHistory(_ old: [ServiceUnit], _ new: [ServiceUnit]) -> [UInt64] {
+        let needed = { (units: [ServiceUnit]) in
+            units.flatMap { $0.file.neededSecrets(of: $0.name) }
+        }
+        let current = Set(needed(old + new) + previous.secrets)
+        let stems = Set(needed(old).compactMap(SecretUse.stem))
+        let ofVariables = Set(old.compactMap(\.spec.environmentSecret).compactMap(SecretUse.stem))
+        return secrets.stored.sorted { $0.key < $1.key }.flatMap { name, value -> [UInt64] in
+            guard !current.contains(name), let stem = SecretUse.stem(of: name), stems.contains(stem)
+            else { return [] }
+            guard ofVariables.contains(stem) else {
+                return [SecretUse.digest(SecretUse.title(ofSecret: name), value)]
+            }
+            return SecretValues(parsing: value).values.sorted { $0.key < $1.key }.map {
+                SecretUse.digest(SecretUse.title(ofVariable: $0.key), $0.value)
+            }
+        }
+    }
+}
