@@ -2,6 +2,8 @@
 
 import json
 import os
+import shutil
+import subprocess
 import sys
 
 from clusters import TWO_WITH_REGISTRY
@@ -47,7 +49,7 @@ def variables(done):
 
 
 def setup():
-    web = {"command": ["sh", "-c", SCRIPT], "env_file": ["release", "values"], "secrets": ["key"], "mem_limit": "64m"}
+    web = {"command": ["sh", "-c", SCRIPT], "env_file": ["values"], "secrets": ["key"], "mem_limit": "64m"}
     web["deploy"] = {"placement": {"constraints": ["node.hostname == n2"]}, "update_config": {"monitor": "1s"}}
     web["logging"] = {"options": {"max-size": "512k", "max-file": "2"}}
     create("diary", {"web": web}, {"values": env_file(VALUES)}, secrets={"key": {"file": "key"}})
@@ -58,9 +60,8 @@ def cleanup():
 
 
 def deploy(release, code=0):
-    (PROJECT / "release").write_text(f"RELEASE={release}\n")
     (PROJECT / "key").write_text(f"key {release}")
-    return compose(PROJECT, "up", code=code)
+    return change(PROJECT, code=code, environment={"RELEASE": release})
 
 
 def messages(*words):
@@ -132,7 +133,8 @@ def test_a_rollback_needs_no_source():
     assert [(row["result"], row["user"]) for row in history()] == [("deployed", "root")] * 2 + [("rolled-back", "root")]
     done = martlet("compose", "-p", "diary", "rollback")
     assert "volumes stay as they are" in done.stderr, done.stderr
-    assert messages("--grep", "starts")[-1] == "release 1 starts with key 1"
+    assert "RELEASE: 2 -> 1" in done.stdout and "keeps what is set now: the secret 'key'" in done.stderr, done
+    assert messages("--grep", "starts")[-1] == "release 1 starts with key 2"
 
     page = browser()
     page.open(serve())
@@ -142,6 +144,7 @@ def test_a_rollback_needs_no_source():
     page.sees("of 64.0 MiB", "table")
     press(page, "Roll back to version 3")
     page.sees("volumes stay as they are", "dialog")
+    page.sees("RELEASE: 1 → 2", "dialog")
     press(page, "Roll back")
     page.sees("version 5 is deployed")
     assert messages("--grep", "starts")[-1] == "release 2 starts with key 2"
@@ -172,6 +175,51 @@ def test_output_pushes_out_only_its_own():
     assert group.startswith("/system.slice/system-units.slice/system-units-diary.slice/"), group
 
 
+def git(folder, *words):
+    identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
+    subprocess.run(["git", "-C", folder, *identity, *words], check=True, capture_output=True)
+
+
+def test_an_old_checkout_takes_nothing_away_unasked():
+    def clone(name, *options):
+        git(FOLDER, "clone", *options, f"file://{folder}", name)
+        shutil.copy(folder / ".env", FOLDER / name)
+        return FOLDER / name
+
+    def warnings(checkout):
+        return json.loads(compose(checkout, "up", "--dry-run", "--json").stdout)["warnings"]
+
+    web = {"command": WAIT, "env_file": ".env", "volumes": ["data:/data"], "mem_limit": "32m"}
+    web["deploy"] = {"update_config": {"monitor": "1s"}}
+    folder = create("till", {"web": web}, {".env": "PAYMENT_KEY=leaked"}, name="till", volumes={"data": {}})
+    for words in (["init"], ["add", "compose.yaml"], ["commit", "--message", "Begin"]):
+        git(folder, *words)
+    compose(folder, "up")
+    stale = clone("stale")
+    file = folder / "compose.yaml"
+    protected = '"data": {"x-martlet": {"backup": {"keep": 20}}}'
+    file.write_text(file.read_text().replace("32m", "64m").replace('"data": {}', protected))
+    git(folder, "commit", "--all", "--message", "Protect")
+    (folder / ".env").write_text("PAYMENT_KEY=fresh")
+    assert "MemoryMax: 32M -> 64M" in compose(folder, "up").stdout
+
+    refusal = compose(stale, "up", code=2).stderr
+    for words in ("older than the running", "shortens the retention", "'PAYMENT_KEY' of 'web' to an earlier", "--yes"):
+        assert words in refusal and "leaked" not in refusal and "fresh" not in refusal, refusal
+    assert query("compose", "ps", "-p", "till")["version"] == 2
+    git(stale, "fetch")
+    assert "is older than the running" in warnings(stale)[0]
+    git(folder, "commit", "--allow-empty", "--message", "Go on")
+    assert warnings(folder) == [] and warnings(clone("shallow", "--depth", "1")) == []
+
+    assert "MemoryMax: 64M -> 32M" in compose(folder, "rollback").stdout
+    assert compose(folder, "exec", "-T", "web", "sh", "-c", "echo $PAYMENT_KEY").stdout == "fresh\n"
+    assert "Backup=keep=20" in martlet("unit", "cat", "till:web").stdout
+    assert "Backup: keep=20 -> (none)" in compose(stale, "up", "--yes", "--no-block").stdout
+    assert not any("replaced" in name for name in query("secret", "list"))
+    compose(folder, "down", "--volumes", "--yes")
+
+
 @slow
 def test_checks_and_hooks_have_the_variables_and_a_reboot_needs_no_store():
     check = ["sh", "-c", '[ "${#PASSWORD}" = 9 ]']
@@ -185,16 +233,18 @@ def test_checks_and_hooks_have_the_variables_and_a_reboot_needs_no_store():
     assert "nothing to change" in compose(folder, "up").stdout
     listing = ("secret", "list", "--namespace", "vault")
     until("the first version's value is a secret too", lambda: "web.env.2" in martlet(*listing).stdout)
-    compose(folder, "rollback")
+    assert "only in the variable 'PASSWORD'" in compose(folder, "rollback", code=1).stderr
+    change(folder, labels={"release": "2"})
+    compose(folder, "rollback", "1")
     assert "planted" not in martlet("unit", "cat", "vault:web@").stdout
     rig("cut", "n1", "n2")
     reboot("n2")
     question = ("podman", "exec", "vault_web-1", "sh", "-c", "echo $PASSWORD")
-    until("it runs again", lambda: node("n2", *question, check=False).stdout == "planted-0\n")
+    until("it runs again", lambda: node("n2", *question, check=False).stdout == "planted-1\n")
     rig("heal", "n1", "n2")
     martlet("health", "--wait", "--timeout", "2m")
     compose(folder, "down")
-    assert sh("n2", "grep -rl 'plante[d]-0' /var/lib/martlet /run/systemd/martlet || true") == ""
+    assert sh("n2", "grep -rl 'plante[d]-[01]' /var/lib/martlet /run/systemd/martlet || true") == ""
 
 
 def test_a_support_bundle_without_anything_fails():

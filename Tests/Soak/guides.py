@@ -200,7 +200,8 @@ def test_options_ports_and_balancers():
     step("load-balancers", "trust")
     os.environ["COMPOSE_FILE"] = files
     add_to_project("load-balancers", "external.yaml")
-    up()
+    assert "'shop.example.org/admin' to clients without the password" in martlet("compose", "up", code=2).stderr
+    martlet("compose", "up", "--yes")
     assert "Welcome to" in acme.curl("http://shop.example.org/", "10.99.0.2").stdout
     os.environ["COMPOSE_FILE"] = files
     martlet("ingress", "configure", "--trusted-proxies", "default")

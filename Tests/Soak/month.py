@@ -211,7 +211,7 @@ def test_the_service_that_uses_the_most():
 def test_last_weeks_version_returns():
     done = without_source("rollback", history()[-1]["version"])
     assert "'migrate' has run since version 1" in done.stderr, done.stderr
-    assert site() == "release 1 hello one" and redis("get", "revision") == "4"
+    assert site() == "release 1 welcome two" and redis("get", "revision") == "4"
     without_source("rollback")
     assert site("shop.lab.test") == "release 3 welcome two"
 

@@ -35,7 +35,9 @@ export function projectActions(path, project, allowed, refresh) {
 
   async function confirmRollback(version) {
     const plan = await post("plan-rollback", { version });
-    const columns = { Service: (row) => row.service, Action: (row) => row.action, Changes: (row) => row.changes.join(", ") };
+    const shown = (text) => (text === null ? "(none)" : text);
+    const values = (row) => row.values.map((value) => h("div", {}, `${value.setting}: ${shown(value.old)} → ${shown(value.new)}`));
+    const columns = { Service: (row) => row.service, Action: (row) => row.action, Changes: (row) => [row.changes.join(", "), ...values(row)] };
     dialog(`Roll back ${project} to version ${version}?`, [
       plan.changes.length ? table(columns, plan.changes) : h("p", {}, "No service differs from that version."),
       list([...plan.notes, ...plan.outages].map((note) => muted(note))), plan.warnings.map((warning) => h("p.error", {}, `Warning: ${warning}`)),

@@ -62,9 +62,10 @@ package struct ComposeRollbackVerb: Verb {
         entry(
             "rollback", "Return to an earlier deployment, and wait until it is healthy.",
             more: """
-                It needs no source and builds nothing: the cluster has kept that version's settings, \
-                images and secrets. No job runs, and the volumes stay as they are. It is a deployment \
-                with a new version, and is undone if a service does not become healthy.
+                It needs no source and builds nothing: the cluster has kept that version's settings \
+                and images. No job runs. The volumes, their standby copies and backups, the secrets \
+                and who may reach a domain stay as they are. It is a deployment with a new version, \
+                and is undone if a service does not become healthy.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions

@@ -36,13 +36,16 @@ extension ComposeUpVerb {
         plan.show(session)
     }
 
-    func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String]) -> JSON {
+    func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String], _ warnings: [String])
+        -> JSON
+    {
         let changes = plan.entries.compactMap { entry in
             entry.action.map {
                 Rendering.object([
                     ("service", .string(entry.service.name)), ("unit", .string(entry.service.unit)),
                     ("action", .string($0.rawValue)),
                     ("changes", .array(entry.changes.map(JSON.string))),
+                    ("values", .array(plan.values(of: entry).map(\.json))),
                     ("image", entry.imageChange.map { .string($0.new) } ?? .null),
                     ("previous_image", entry.imageChange?.old.map(JSON.string) ?? .null),
                 ])
@@ -57,7 +60,7 @@ extension ComposeUpVerb {
         return Rendering.object([
             ("project", .string(name)), ("version", .integer(Int64(clamping: plan.record.version))),
             ("changes", .array(changes)), ("urls", .array(urls.map(JSON.string))),
-            ("outages", .array(outages)),
+            ("outages", .array(outages)), ("warnings", .array(warnings.map(JSON.string))),
         ])
     }
 }
@@ -88,6 +91,7 @@ extension DeploymentPlan {
                     name, entry.action?.rawValue ?? "", entry.details.joined(separator: ", "),
                 ])
             }
+            for value in values(of: entry) { table.add(["", value.text]) }
         }
         return changed.isEmpty ? "nothing to change" : table.text
     }

@@ -24,7 +24,9 @@ package struct ComposeUpVerb: Verb {
                 Builds and pushes the images, and updates the services that have changed, in the \
                 order of 'depends_on'. If a service does not become healthy, the whole project \
                 returns to its previous version. The cluster does this by itself, so the deployment \
-                goes on if the command is interrupted. --wait-timeout is another name for --timeout.
+                goes on if the command is interrupted. It asks before it deletes a standby copy, keeps \
+                fewer backups, opens a domain, returns a secret to an earlier value, or deploys an \
+                older commit. --wait-timeout is another name for --timeout.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
@@ -52,7 +54,7 @@ package struct ComposeUpVerb: Verb {
     @Flag(
         name: .shortAndLong,
         help:
-            "Do not ask before a service starts without a volume that it has now, or gets a new one."
+            "Do not ask before a volume is added or left behind, protection is weakened, or an older commit is deployed."
     )
     package var yes = false
     @Option(
@@ -101,16 +103,17 @@ package struct ComposeUpVerb: Verb {
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
         if !isSilent { try warnWithoutIsolation(session) }
-        try confirm(preview, session)
-        let question = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
-        let mounts = try MountDelivery(draft.localVolumes, client, question)
+        var question = DeploymentQuestion(session: session, isAgreed: yes || dryRun)
+        try question.confirm(preview, olderCommit: draft.olderCommit)
+        let conflicts = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
+        let mounts = try MountDelivery(draft.localVolumes, client, conflicts)
         try mounts.confirmCreations(in: preview, isAgreed: yes || dryRun)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         try draft.pushFiles(isDryRun: dryRun)
-        let plan = try begin(&draft, mounts, client, confirmed: preview)
+        let plan = try begin(&draft, mounts, client, &question)
         if !isSilent { show(plan, of: project, session) }
         guard !dryRun, !noBlock else {
-            if session.isJSON { session.print(json(plan, project.name, [])) }
+            if session.isJSON { session.print(json(plan, project.name, [], question.warnings)) }
             return
         }
         do { if plan.record.isActive { try client.follow(plan.record) } } catch {
@@ -119,38 +122,45 @@ package struct ComposeUpVerb: Verb {
                     "the files that were sent to volumes may stay there; correct them, and run 'up' again"
                 )
             }
+            showLosses(ofFailed: plan, client)
             throw error
         }
-        let late = try MountDelivery(mounts.uncertain, client, question)
+        let late = try MountDelivery(mounts.uncertain, client, conflicts)
         if !late.editedServices.isEmpty {
             (draft.named, draft.recreated) = ([], [])
-            try client.follow(begin(&draft, late, client, confirmed: plan).record)
+            try client.follow(begin(&draft, late, client, &question).record)
         }
         guard !isSilent else { return }
         try showRuns(client, session)
         let domains = try DomainWait(client).run()
-        session.print(json(plan, project.name, domains.urls), or: domains.summary(of: project.name))
+        session.print(
+            json(plan, project.name, domains.urls, question.warnings),
+            or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
     }
 
     /// Sends the files, and stores the deployment.
     private func begin(
         _ draft: inout DeploymentDraft, _ mounts: MountDelivery, _ client: ProjectClient,
-        confirmed: DeploymentPlan
+        _ question: inout DeploymentQuestion
     )
         throws(CommandError) -> DeploymentPlan
     {
         draft.edited = mounts.editedServices
         var (plan, isFirst) = (try draft.plan(), true)
         // A new image may keep its data elsewhere.
-        try confirm(startsWithoutData: plan, after: confirmed, client.session)
+        try question.confirm(plan, olderCommit: draft.olderCommit)
         for step in mounts.summary {
             client.session.note("this \(dryRun ? "would" : "will") \(step)")
         }
         guard !dryRun else { return plan }
         try mounts.send(for: plan)
         try client.session.commit("deploy project '\(client.name)'") { () throws(CommandError) in
-            if !exchange(&isFirst, with: false) { plan = try draft.plan() }
+            if !exchange(&isFirst, with: false) {
+                // The deployment that came between may have added what this one lacks.
+                plan = try draft.plan()
+                try question.confirm(plan, olderCommit: draft.olderCommit)
+            }
             return plan.writes
         }
         if !plan.writes.isEmpty {
@@ -177,23 +187,12 @@ package struct ComposeUpVerb: Verb {
         }
     }
 
-    private func confirm(_ plan: DeploymentPlan, _ session: CommandContext) throws(CommandError) {
-        if let warning = plan.unkeptWrites {
-            session.note("warning: \(warning.printable)")
-            try session.confirm(yes || dryRun, "deploy without keeping those writes")
-        }
-        try confirm(startsWithoutData: plan, after: nil, session)
-    }
-
-    private func confirm(
-        startsWithoutData plan: DeploymentPlan, after earlier: DeploymentPlan?,
-        _ session: CommandContext
-    ) throws(CommandError) {
-        let confirmed = earlier?.startsWithoutData ?? []
-        let services = plan.startsWithoutData.filter { !confirmed.contains($0) }
-            .joined(separator: ", and ").printable
-        guard !services.isEmpty else { return }
-        session.note("warning: this starts \(services). The data stays on its machine, unused")
-        try session.confirm(yes || dryRun, "leave that data behind")
+    /// A failure to read is not reported, because the caller has the error that matters.
+    private func showLosses(ofFailed plan: DeploymentPlan, _ client: ProjectClient) {
+        guard case let losses = plan.lossesByFailure, !losses.isEmpty,
+            let record = try? client.read().projects[client.name], record.id == plan.record.id,
+            record.phase == .rolledBack, !record.isRefused
+        else { return }
+        for loss in losses { client.session.note("warning: the rollback \(loss.printable)") }
     }
 }

@@ -25,6 +25,10 @@ struct DeploymentDraft {
     var edited: Set<String> = []
     /// Those of the services to deploy, as of the last plan.
     private(set) var localVolumes: [ComposeConversion.LocalVolume] = []
+    /// Why the project's commit is older than the one that ran at the last plan.
+    private(set) var olderCommit: String?
+    /// By the hash of the running commit.
+    private var checkouts: [String: Checkout] = [:]
     private let project: ComposeProject
     private let client: ProjectClient
     private let readsSecrets: Bool
@@ -116,7 +120,8 @@ struct DeploymentDraft {
 
     /// Reads the cluster, and plans. Warnings about ports are printed unless `isQuiet`.
     mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
-        let view = try client.read(with: [.imagePins])
+        let view = try client.read(with: [.imagePins] + (needsHistory() ? [.history] : []))
+        compareCommit(view)
         var request = DeploymentRequest(project.name, [])
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
         let inputs = self.inputs(request.secrets, view)
@@ -149,6 +154,25 @@ struct DeploymentDraft {
         if images != nil { show(conversion.notices(about: isForRun ? [] : plan.changedServices)) }
         try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
         return plan
+    }
+
+    /// It has the running commit. The role of an earlier release may not read it.
+    private func needsHistory() throws(CommandError) -> Bool {
+        guard !origin.commit.isEmpty else { return false }
+        return try session.mayRead(SystemKeys.history + "\(project.name):".utf8, "read the history")
+    }
+
+    private mutating func compareCommit(_ view: ClusterView) {
+        olderCommit = nil
+        guard !origin.commit.isEmpty, let running = RunningCommit(of: project.name, view),
+            !running.matches(origin.commit)
+        else { return }
+        let checkout =
+            checkouts[running.hash]
+            ?? GitCommit.checkout(
+                origin.commit, in: project.directory, running: running.hash, session)
+        checkouts[running.hash] = checkout
+        olderCommit = checkout.flatMap(running.loss)
     }
 
     private mutating func secretVariables(of unit: ComposeConversion.Unit, _ view: ClusterView)

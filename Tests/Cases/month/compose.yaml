@@ -2,7 +2,7 @@
 name: lab
 x-app: &app
   image: redis:7
-  environment: {RELEASE: "${RELEASE:-1}", BROKEN: "${BROKEN:-}", GREETING: "${GREETING:-hello}"}
+  environment: {BROKEN: "${BROKEN:-}", GREETING: "${GREETING:-hello}"}
 services:
   db:
     image: redis:7
@@ -12,13 +12,13 @@ services:
     volumes: [data:/data, dumps:/dumps]
   migrate:
     <<: *app
-    command: sh /migrate.sh
+    command: sh -c "RELEASE=${RELEASE:-1} exec sh /migrate.sh"
     restart: "no"
     volumes: [./migrate.sh:/migrate.sh:ro]
     depends_on: [db]
   web:
     <<: *app
-    command: sh /web.sh
+    command: sh -c "RELEASE=${RELEASE:-1} exec sh /web.sh"
     working_dir: /tmp
     volumes: [./web.sh:/web.sh:ro]
     secrets: [token]

@@ -81,8 +81,8 @@ package struct SecretListVerb: Verb {
             $0.range(request, session.retryPolicy, then: $1)
         }
         let names = answer.kvs.filter {
-            // Martlet's own secrets begin with a dot.
-            !$0.key.starts(with: prefix + ".".utf8)
+            // Martlet's own secrets begin with a dot, also in a namespace.
+            !$0.key.starts(with: prefix + ".".utf8) && !$0.key.contains(Array(":.".utf8))
         }.map {
             String(decoding: $0.key.dropFirst(prefix.count), as: UTF8.self)
         }
