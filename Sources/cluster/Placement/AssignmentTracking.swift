@@ -293,6 +293,7 @@ extension Placement {
     /// There is more room than before.
     mutating func free(_ host: Int) {
         freed.set(host, true)
+        spreading.hasNewRoom = true
         shortlists.forget()
     }
 
@@ -301,6 +302,7 @@ extension Placement {
     mutating func touch(_ job: Int) {
         guard !jobs[job].isDirty, !jobs[job].isForgotten else { return }
         jobs[job].isDirty = true
+        if let family = jobs[job].family { spreading.touch(Int(family)) }
         dirty.push(job, priority: jobs[job].kind.map { kinds[$0].need.priority } ?? 0)
     }
 

@@ -139,6 +139,7 @@ package struct Controller: Equatable, Sendable {
     package init(seed: UInt64, isBalancing: Bool = false) {
         placement = Placement(seed: seed)
         placement.isBalancing = isBalancing
+        placement.spreading.isOn = true
     }
 
     package var isStorm: Bool { placement.isStorm }
@@ -162,6 +163,7 @@ package struct Controller: Equatable, Sendable {
         var machine = machines[name]
         if reboots.drains(name) { machine?.isDraining = true }
         placement.set(machine: name, machine, at: now)
+        placement.spreading.set(placement.machines.place(of: name), machine, at: now)
     }
 
     /// An assignment as the store has it; nil when there is none, and without a target it is to go.
@@ -354,7 +356,10 @@ package struct Controller: Equatable, Sendable {
             }
         }
         releaseIgnored(at: now, &decisions)
-        due = min(due, placement.due)
+        let spreading = Spreading.review(&placement, at: now) { [rollingUpdates] in
+            rollingUpdates[$0.description] != nil
+        }
+        due = min(due, placement.due, spreading)
         return decisions
     }
 

@@ -142,11 +142,12 @@ extension Placement {
             if awaitsRecords, target == .running { return }
             leaveWrongCopies(job, &decisions)
         }
+        let move = Spreading.destination(of: job, in: &self, &decisions)
         let trial =
             hints.trials.isEmpty
             ? nil : Trial(of: job, on: hints.trials[jobs[job].name.description], in: self)
         if trial?.startCopy(in: &self, &decisions) == true { return explain(job, nil, &decisions) }
-        let destination = trial?.destination(in: &self)
+        let destination = trial?.destination(in: &self) ?? move
         var place = jobs[job].assignments.isEmpty || destination != nil ? nil : staying(job)
         if let host = place, FullDisk.displaces(job, from: host, in: &self) { place = nil }
         if place == nil {

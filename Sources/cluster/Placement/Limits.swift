@@ -67,6 +67,14 @@ package enum Limits {
     static let balance = 100
     static let balancePeriod = Instant.Span.seconds(600)
     static let imbalance = 0.1
+    /// A machine gets replicas from others when it has taken units for this long. That doubles with each
+    /// further loss within `lossMemory`, as `forgiven` does with each move that fails there.
+    static let arrival = Instant.Span.seconds(10)
+    static let lossMemory = Instant.Span.seconds(1_800)
+    static let doublings = 5
+    /// The replicas that move at once in the cluster, and the time that each has, with its pull.
+    static let replicaMoves = 16
+    static let replicaMove = Instant.Span.seconds(600)
     /// A machine says anew how busy it is when that has changed by one part in so many of what it has, or by so
     /// many thousandths of the time in which somebody had to wait.
     static let notable = 16

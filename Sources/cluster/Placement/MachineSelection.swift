@@ -167,11 +167,13 @@ extension Placement {
         let share = machines.capacities[host].share(with: kinds[kind].weight)
         var score = kinds[kind].need.packs ? -share : share
         score += machines.capacities[host].penalty
-        if let family { score += Double(families[Int(family)].hosts[host]) * Limits.sibling }
+        // A rollout may make a replica move once more, but does not bring two together.
+        let sibling = Limits.sibling + (hints.machines.isEmpty ? 0 : Limits.drainedSoon)
+        if let family { score += Double(families[Int(family)].hosts[host]) * sibling }
         return kinds[kind].hasTaste ? score + taste(kind, host) : score
     }
 
-    private mutating func taste(_ kind: Int32, _ host: Int) -> Double {
+    mutating func taste(_ kind: Int32, _ host: Int) -> Double {
         let liked = kinds[kind].likes.count { machines.has($0, host) }
         let disliked = kinds[kind].dislikes.count { machines.has($0, host) }
         return Double(disliked - liked) * Limits.preference

@@ -12,11 +12,12 @@
 ///
 /// The units of a lost machine move to the least loaded eligible machines. A unit on a healthy,
 /// eligible machine moves only for a drain, for preemption, after repeated failures, for the trial of
-/// a rollout, or with rebalancing enabled.
+/// a rollout, away from its siblings (`Spreading`), or with rebalancing enabled.
 ///
 /// Invariants:
 /// - A unit that keeps data is assigned only to the machine that has it, until an operator abandons
 ///   that copy.
+/// - Once nothing else changes, no template has a `ReplicaMove` to a machine where its replicas work.
 /// - A running unit is removed from a machine only if it is no longer desired there, already runs
 ///   elsewhere, must not overlap, is preempted (`Priority=`), runs without its data, or a drain's
 ///   deadline has passed.
@@ -125,6 +126,7 @@ package struct Placement: Equatable, Sendable {
     var volumeTable = VolumeTable()
     var latentVolumes = LatentVolumes()
     var hints = RolloutHints()
+    var spreading = Spreading()
     var completions = Completions()
     /// Units with data that may have an assignment and no binding.
     var adoptions: [Int] = []

@@ -192,8 +192,12 @@ extension Placement {
                 $0.mustLeave = host
                 $0.isMovedForBalance = true
             }
-            let target = choose(job).map { machines.capacities[$0].share(with: kinds[kind].weight) }
-            guard let target, target + Limits.imbalance <= capacity.share else {
+            let family = jobs[job].family
+            let layout = family.map { ReplicaLayout(of: Int($0), in: &self) }
+            guard let target = choose(job), layout?.isWorse(target, than: host, in: self) != true,
+                machines.capacities[target].share(with: kinds[kind].weight) + Limits.imbalance
+                    <= capacity.share
+            else {
                 stay(job)
                 continue
             }
@@ -228,6 +232,7 @@ extension Placement {
                 UnitExtras.Failure(host: host, revision: revision, isRunning: isRunning))
         }
         failures.append(job)
+        if let family = jobs[job].family { spreading.noteFailure(in: Int(family), on: host) }
     }
 
     /// Timestamps the new failures, which are forgiven after `Limits.forgiven`.

@@ -23,6 +23,7 @@ package struct Rehearsal {
 
     package init(_ placement: Placement, at start: Instant = .zero) {
         (self.placement, now) = (placement, start)
+        self.placement.spreading = Spreading()
     }
 
     package mutating func set(_ hints: RolloutHints) { hints.apply(to: &placement) }
@@ -98,6 +99,21 @@ package struct Rehearsal {
         }
         placement.assign(job, host, &decisions)
         return true
+    }
+
+    /// The trial has passed, and the unit stays on its machine.
+    package mutating func endTrial(of unit: String, on machine: String) {
+        guard let name = try? UnitName(unit) else { return }
+        var reasons: [String: String] = [:]
+        for other in placement.statuses(of: name) where other.machine != machine {
+            carryOut(.release(unit, from: other.machine), &reasons)
+        }
+        carryOut(.assign(unit, to: machine), &reasons)
+    }
+
+    /// The units that are assigned to the machine, except global ones.
+    package func units(on machine: String) -> [String] {
+        placement.units(toMoveFrom: machine).map(\.description)
     }
 
     /// Whether the unit stays pending, however long the scheduler waits.

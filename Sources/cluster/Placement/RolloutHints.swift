@@ -1,6 +1,6 @@
 internal import UnitFiles
 
-/// What the rollouts of releases and cloud-configs ask of placement.
+/// What deployments, and the rollouts of releases and cloud-configs, ask of placement.
 package struct RolloutHints: Equatable, Sendable {
     /// Why a machine should get fewer units, so that each unit moves about once.
     package enum Outlook: Comparable, Sendable {
@@ -21,6 +21,10 @@ package struct RolloutHints: Equatable, Sendable {
     package var machines: [String: Outlook] = [:]
     /// By unit, the machine of its `Trial`. When that ends, a unit with two copies keeps the better.
     package var trials: [String: String] = [:]
+    /// A rollout is changing or judging machines, so no replica moves only to be spread.
+    package var holdsReplicas = false
+    /// The namespaces in which no such move begins, because they are being deployed.
+    package var deployments: Set<String> = []
 
     package init() {}
 

@@ -1,7 +1,7 @@
 internal import Base
 internal import Readiness
 
-/// The copy of a unit that is to replace a healthy one on a draining machine.
+/// The copy of a unit that is to replace a healthy one on a draining machine, or beside its siblings.
 struct Successor: Equatable, Sendable {
     let host: Int
     private var timer: ReadinessTimer
@@ -57,7 +57,8 @@ struct Successor: Equatable, Sendable {
     {
         placement.jobs[job].assignments.contains {
             $0.host != host && $0.isAssigned && $0.reported == .up
-                && placement.machines.hosts[Int($0.host)].machine?.isDraining == true
+                && (placement.machines.hosts[Int($0.host)].machine?.isDraining == true
+                    || placement.spreading.isMoving(job, from: Int($0.host)))
         }
     }
 

@@ -12,7 +12,9 @@ struct Trial {
 
     /// Assigns the copy, however often it has failed there. Returns false if that is impossible.
     func startCopy(in placement: inout Placement, _ decisions: inout [Placement.Decision]) -> Bool {
-        guard method(in: &placement) == .copy, hasHome(in: &placement) else { return false }
+        guard Trial.method(of: job, in: &placement) == .copy, hasHome(in: &placement) else {
+            return false
+        }
         placement.updateExtras(job) { $0.failures.removeAll { $0.host == host } }
         guard placement.obstacle(job, host) == nil else { return false }
         placement.assign(job, host, &decisions)
@@ -21,14 +23,15 @@ struct Trial {
 
     /// The machine, while the unit has yet to move there. One that has failed there stays away.
     func destination(in placement: inout Placement) -> Int? {
-        guard method(in: &placement) == .move,
+        guard Trial.method(of: job, in: &placement) == .move,
             placement.jobs[job].assignments[on: host]?.isAssigned != true,
             placement.obstacle(job, host) == nil
         else { return nil }
         return host
     }
 
-    private func method(in placement: inout Placement) -> Lifecycle.Trial {
+    /// How the unit may get to another machine while its own is fit for it.
+    static func method(of job: Int, in placement: inout Placement) -> Lifecycle.Trial {
         guard placement.jobs[job].target == .running, let kind = placement.jobs[job].kind,
             placement.extras[job]?.followers.isEmpty != false,
             placement.dataKeepers(of: job).isEmpty

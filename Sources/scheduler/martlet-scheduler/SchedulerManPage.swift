@@ -27,6 +27,7 @@ enum SchedulerManPage {
             many machines each requirement has ruled out.
             """,
             """
+            The replicas of a template move apart when another machine becomes eligible. \
             A unit is not moved just because other machines become emptier. With --rebalance, up \
             to 1% of the units (at least one) leave the fullest machines every ten minutes, and \
             each is stopped only once its new copy runs. Units with Exclusive=, Sticky=, Pack=, \
