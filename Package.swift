@@ -227,7 +227,7 @@ let package = Package(
         library(
             "cluster/Problems",
             [
-                "ImageCatalog", "Patches", "ReleaseBundle",
+                "ImageCatalog", "Patches", "ReleaseBundle", "Placement", "Records",
                 "IngressModel",
                 "NetworkModel", "ClusterModel", "Volumes", "ServiceRegistration", "UnitFiles",
                 "Prometheus",

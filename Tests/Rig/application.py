@@ -121,12 +121,23 @@ def verify(title="in all", since=None, shop=UNITS):
     return summary
 
 
+def await_spread():
+    """Replicas that are about to move would surprise the next step."""
+
+    def is_spread():
+        done = martlet("health", code=None)
+        return done.stdout and "could take one" not in done.stdout
+
+    until("the replicas are spread", is_spread, RECOVERY_LIMIT)
+
+
 @contextlib.contextmanager
 def surviving(title, shop=UNITS):
     """After the block, the whole application must come back without a command, and with every acknowledged row."""
     began = time.monotonic()
     yield
     shop.await_services()
+    await_spread()
     await_progress()
     verify(title, began, shop)
 

@@ -7,7 +7,7 @@ import concurrent.futures
 import re
 import time
 
-from application import LEDGER, UNITS, machine_of, machines, surviving
+from application import LEDGER, UNITS, await_spread, machine_of, machines, surviving
 from image_nodes import boot_id
 from nodes import rig, throughout, until, write
 from releases import bundle, martlet, query, sh
@@ -77,6 +77,7 @@ def drain(name, shop=UNITS):
         until(f"only {staying} run on {name}", lambda: containers(name) == staying)
     finally:
         martlet("machine", "uncordon", name)
+    await_spread()
     if name == home:
         assert_names_the_volume(preview, shop)
         assert_names_the_volume(done, shop)

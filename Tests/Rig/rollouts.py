@@ -65,6 +65,20 @@ Count=2
 Ports=8090
 """
 
+# An instance serves only once its machine has this file.
+PAIR = """\
+[Service]
+ExecStart=/bin/sh -c 'until test -e /run/pair; do sleep 1; done; exec /opt/busybox httpd -f -p 807%i -h /usr/lib'
+[X-Service]
+Name=pair
+Port=807%i
+Check=tcp
+Meta.Route=127.1.0.2:80
+[X-Martlet]
+Count=2
+MachineMetadata=pair=yes
+"""
+
 
 def setup():
     add("n5", (FOLDER / "cluster" / "worker.yaml").read_text())
@@ -128,6 +142,32 @@ def test_the_plan_names_each_blocker():
     assert "'n4' does not answer" in plan()
     sh("n4", "systemctl start martlet-update")
     assert "no machine has its full bundle" in rollout("2", code=1).stderr
+
+
+@slow
+def test_replicas_move_apart_without_a_failed_request():
+    def places():
+        return sorted(place["machine"] for row in query("unit", "list", "pair@*") for place in row["machines"])
+
+    def warnings():
+        return [row["cause"] for row in query("health")["problems"] if row["kind"] == "replicas-together"]
+
+    martlet("machine", "label", "n1", "pair=yes")
+    sh("n1", "touch /run/pair")
+    start("pair@.service", PAIR)
+    assert places() == ["n1", "n1"] and "could take one" not in martlet("health", "--wait").stdout
+    with requests_from("n5", rate=50, host="127.1.0.2") as traffic:
+        martlet("machine", "label", "n2", "pair=yes")
+        assert until("they stay together", warnings) == ["has 2 replicas on 'n1', although 'n2' could take one"]
+        assert places() == ["n1", "n1", "n2"]
+        sh("n2", "touch /run/pair")
+        until("one has moved", lambda: places() == ["n1", "n2"] and not warnings())
+        martlet("machine", "drain", "n2")
+        until("n2 is empty", lambda: places() == ["n1", "n1"])
+        martlet("machine", "uncordon", "n2")
+        until("it is back", lambda: places() == ["n1", "n2"])
+    assert traffic["requests"] > 1000 and traffic["failures"] == [], traffic
+    martlet("unit", "destroy", "--yes", "pair@.service")
 
 
 def test_a_member_does_not_reboot_while_another_is_down():

@@ -41,11 +41,11 @@ def start_service(names):
 
 
 @contextlib.contextmanager
-def requests_from(name, rate):
+def requests_from(name, rate, host="127.1.0.1"):
     """Yields a dictionary that has the results afterwards. The node must not reboot."""
-    until("the route is open", lambda: node(name, "curl", "-fsS", "127.1.0.1/os-release", check=False).returncode == 0)
+    until("the route is open", lambda: node(name, "curl", "-fsS", f"{host}/os-release", check=False).returncode == 0)
     result = {}
-    enter = ["nsenter", f"--net=/proc/{network_holder(name)}/ns/net", sys.executable, __file__, str(rate)]
+    enter = ["nsenter", f"--net=/proc/{network_holder(name)}/ns/net", sys.executable, __file__, str(rate), host]
     with subprocess.Popen(enter, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:
         yield result
         result.update(json.loads(client.communicate()[0]))
@@ -57,10 +57,10 @@ def network_holder(name):
     return subprocess.check_output(["lsns", "--noheadings", "--output=PID", wanted[5:-1]], text=True).split()[0]
 
 
-def request():
+def request(host):
     """Why it failed; None if it did not. It is never repeated."""
     try:
-        with socket.create_connection(("127.1.0.1", 80), timeout=20) as connection:
+        with socket.create_connection((host, 80), timeout=20) as connection:
             connection.sendall(b"GET /os-release HTTP/1.0\r\n\r\n")
             page = b"".join(iter(lambda: connection.recv(4096), b""))
         return None if b"ID=martlet" in page else f"incomplete: {page[:40]}"
@@ -68,12 +68,12 @@ def request():
         return repr(error)
 
 
-def send(rate, threads=16):
+def send(rate, host, threads=16):
     results, ended, began = [], threading.Event(), time.monotonic()
 
     def run(number):
         while not ended.wait(began + number / rate - time.monotonic()):
-            results.append(request())
+            results.append(request(host))
             number += threads
 
     workers = [threading.Thread(target=run, args=(number,)) for number in range(threads)]
@@ -88,4 +88,4 @@ def send(rate, threads=16):
 
 
 if __name__ == "__main__":
-    print(json.dumps(send(int(sys.argv[1]))))
+    print(json.dumps(send(int(sys.argv[1]), sys.argv[2])))

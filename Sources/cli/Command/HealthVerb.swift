@@ -49,7 +49,9 @@ package struct HealthVerb: Verb {
         if session.isClusterInDoubt, health.problems.isEmpty { throw CommandError(.silent, "") }
         try show(health, session)
         if health.problems.hasError { throw CommandError(.silent, "") }
-        if wait, let obstacle = obstacle(health) { throw .failed("timed out: \(obstacle)") }
+        if wait, let obstacle = obstacle(health, isFinal: true) {
+            throw .failed("timed out: \(obstacle)")
+        }
     }
 
     private func read(_ session: CommandContext, _ check: EmptyClusterCheck) throws(CommandError)
@@ -62,10 +64,12 @@ package struct HealthVerb: Verb {
         throw CommandError(.exited(0), "")
     }
 
-    private func obstacle(_ health: ClusterHealth) -> String? {
+    /// Replicas that are still to be spread are worth the wait, but they work.
+    private func obstacle(_ health: ClusterHealth, isFinal: Bool = false) -> String? {
         if health.isUnreadable { return health.gap }
         let error = health.problems.first { $0.severity == .error }
-        return (error ?? health.transitions.first)?.sentence
+        let transition = health.transitions.first { !isFinal || $0.kind != .replicasTogether }
+        return (error ?? transition)?.sentence
     }
 
     private func waited(_ session: CommandContext) throws(CommandError) -> ClusterHealth {

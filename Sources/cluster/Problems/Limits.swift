@@ -23,6 +23,8 @@ enum Limits {
     static let plannedOutage = Instant.Span.seconds(120)
     /// The scheduler, or a machine that joins, may take this long to act.
     static let reaction = Instant.Span.seconds(15)
+    /// The scheduler may take this long to spread replicas.
+    static let spreading = Instant.Span.seconds(30)
     /// A machine that was installed again may wait this long for its earlier registration to end.
     static let oldRegistration = Instant.Span.seconds(60)
     /// A domain may wait this long for its first certificate, unless the order fails.

@@ -79,6 +79,7 @@ package struct Problem: Equatable, Sendable {
         case serviceUnreachable = "service-unreachable"
         case serviceDegraded = "service-degraded"
         case domainFailing = "domain-failing"
+        case replicasTogether = "replicas-together"
         case standbyMissing = "standby-missing"
         case standbyTooOld = "standby-too-old"
         case volumeCopyLeft = "volume-copy-left"

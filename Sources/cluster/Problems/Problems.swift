@@ -15,8 +15,8 @@
 /// - A problem that has begun lasts for as long as its subject has any finding.
 /// - Planned work begins no problem, unless it overruns.
 ///
-/// Imports: `ClusterModel`, `ImageCatalog`, `Patches`, `Volumes`, `ServiceRegistration`, `UnitFiles`,
-/// `Prometheus`, `Wire`, `Base`. Never: the store, files, clocks.
+/// Imports: `ClusterModel`, `ImageCatalog`, `Patches`, `Placement`, `Records`, `Volumes`,
+/// `ServiceRegistration`, `UnitFiles`, `Prometheus`, `Wire`, `Base`. Never: the store, files, clocks.
 package import Base
 package import ClusterModel
 internal import Wire
@@ -57,6 +57,7 @@ extension ClusterView {
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
             + generationFindings + recoveryFindings + mountFindings
             + confinements.map { Finding($0) }
+            + SpreadRules(view: self).findings(reboots)
             + RequestRules(view: self, others: all).findings(reboots)
             + PatchRules(self, at: now).findings
     }
