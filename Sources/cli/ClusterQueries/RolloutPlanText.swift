@@ -15,7 +15,9 @@ extension RolloutPlan {
         for step in steps {
             let release = [
                 step.version.isEmpty ? "-" : step.version, draft.version, cell(step.outages),
-                cell(step.switches.map { $0 + " (standby)" } + step.moves),
+                cell(
+                    step.switches.map { $0 + " (standby)" } + step.moves
+                        + step.trials.map { $0 + " (trial)" }),
             ]
             table.add(
                 ["\(step.wave)" + (step.isCanary ? " (canary)" : ""), step.machine, step.role]

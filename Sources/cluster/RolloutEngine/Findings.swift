@@ -27,7 +27,10 @@ struct Findings {
     ]
 
     init(_ cluster: ClusterView, _ rollout: ReleaseRollout, at time: UInt64) {
-        let all = cluster.assessment(at: .zero + .seconds(time))
+        var all = cluster.assessment(at: .zero + .seconds(time))
+        // Replicas are spread after the rollout, so it must not wait for that.
+        all.problems.removeAll { $0.kind == .replicasTogether }
+        all.transitions.removeAll { $0.kind == .replicasTogether }
         let known = Set(rollout.knownProblems)
         let isNew = { (problem: Problem) in !known.contains(problem.id) && problem.isRelevant }
         changed = Set(rollout.machines.filter { rollout.hasChanged($0, in: cluster) }.map(\.name))

@@ -1,11 +1,15 @@
 package import ClusterModel
 package import Placement
+internal import Problems
 internal import Wire
 
 extension ClusterView {
     /// Units go to the machines that are done, and keep away from a change that has failed.
     package var rolloutHints: RolloutHints {
         var hints = RolloutHints()
+        hints.holdsReplicas = RolloutKind.allCases.compactMap(active).contains(where: \.isAtWork)
+        hints.deployments = Set(
+            projects.filter { [.deploying, .rollingBack].contains($0.value.phase) }.keys)
         for rollout in RolloutKind.allCases.compactMap(active) where !rollout.isPlanning {
             for trial in rollout.trials where rollout.phase != .halted {
                 hints.trials[trial.unit] = trial.machine

@@ -18,8 +18,9 @@ struct PlannedSwitches {
 
     init() {}
 
-    init(_ view: ClusterView) {
-        guard !view.volumeTransfers.copies.isEmpty else { return }
+    /// A cloud-config switches nothing.
+    init(_ view: ClusterView, for kind: RolloutKind) {
+        guard kind == .release, !view.volumeTransfers.copies.isEmpty else { return }
         pairs = view.volumeGroups.compactMap { group in
             guard
                 let copy = view.volumeTransfers.copies(of: group.data).first(where: {
@@ -40,6 +41,24 @@ struct PlannedSwitches {
             $0.machine == machine && others.contains($0.standby)
                 || $0.standby == machine && others.contains($0.machine)
         }
+    }
+
+    /// Those of the machines whose volumes would not switch to another of them, and then have to
+    /// switch again. If each has such a volume, they are those of a circle that have the fewest.
+    func unblocked(among machines: [String]) -> [String] {
+        let all = Set(machines)
+        let awaited = Dictionary(
+            grouping: pairs.filter { !$0.units.isEmpty && all.contains($0.standby) }, by: \.machine)
+        let free = machines.filter { awaited[$0] == nil }
+        guard free.isEmpty, var next = machines.first else { return free }
+        var path: [String] = []
+        while !path.contains(next) {
+            path.append(next)
+            next = awaited[next]![0].standby
+        }
+        let circle = Set(path.drop { $0 != next })
+        let fewest = circle.map { awaited[$0]!.count }.min()
+        return machines.filter { circle.contains($0) && awaited[$0]!.count == fewest }
     }
 
     /// Returns the units that switch away from the machine, which then has their standby copy.

@@ -16,6 +16,7 @@
 /// - A member is alone in its wave, and changes only while the others keep the quorum. The
 ///   exceptions are an only member, and a cloud-config on one of two.
 /// - A wave begins, and a rollout completes, only while no application has a new problem.
+/// - No wave begins while volumes leave a machine that is being retired, except in a rollback.
 /// - A running rollout says what it waits for, and halts when that wait's deadline has passed.
 /// - An automatic rollout changes only machines that were offered its release, and never begins for a
 ///   version that a rollout has given up.

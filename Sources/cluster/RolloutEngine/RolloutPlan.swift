@@ -53,6 +53,8 @@ package struct RolloutPlan {
         package var outages: [String] = []
         /// The units that switch to their standby copies.
         package var switches: [String] = []
+        /// The units that move to the machine after its reboot, to be tried there.
+        package var trials: [String] = []
     }
 
     package let change: Change
@@ -180,14 +182,15 @@ package struct RolloutPlan {
 
     private mutating func addWaves(_ names: [String]) {
         var planner = WavePlanner(view, draft, voters: voters)
-        var remaining = names
+        var (remaining, specs) = (names, SpecCache(view))
         while !remaining.isEmpty {
             let order = WaveOrder(
                 remaining, changed: steps.map(\.machine), done: steps.count, voters: voters,
-                parallel: Int(draft.parallel))
-            let wave = planner.wave(from: order.candidates, size: order.size)
+                parallel: Int(draft.parallel), switches: planner.switches, in: view)
+            let wave = planner.wave(from: order.candidates, order, remaining: remaining)
             let (number, taken) = (waves + 1, Set(wave.map(\.machine)))
             for entry in wave { add(entry, toWave: number, isCanary: order.isCanary) }
+            for trial in planner.trials(after: wave.map(\.machine)) { add(trial, &specs) }
             remaining.removeAll(where: taken.contains)
             estimate(wave, isFirst: number == 1)
         }
@@ -219,6 +222,18 @@ package struct RolloutPlan {
         checkDrain(entry)
     }
 
+    private mutating func add(_ trial: RolloutTrial, _ specs: inout SpecCache) {
+        guard let index = steps.lastIndex(where: { $0.machine == trial.machine }),
+            let stored = specs[trial.unit]
+        else { return }
+        steps[index].trials.append("\(trial.unit) to \(trial.machine)")
+        guard !stored.desired.lifecycle(stored.spec).overlaps else { return }
+        steps[index].outages = (steps[index].outages + [trial.unit]).withoutRepeats
+        warnings.append(
+            "'\(trial.unit)' is down while it moves to '\(trial.machine)' for its trial: it never runs twice"
+        )
+    }
+
     private func advice(forOffline name: String) -> String {
         guard draft.kind == .release else {
             return "'\(name)' is offline. Wait for it, or add '!\(name)' to --machines"
@@ -239,6 +254,7 @@ package struct RolloutPlan {
                 "moves": .array($0.moves.map(JSON.string)),
                 "outages": .array($0.outages.map(JSON.string)),
                 "switches": .array($0.switches.map(JSON.string)),
+                "trials": .array($0.trials.map(JSON.string)),
             ])
         }
         return JSON([

@@ -152,23 +152,12 @@ extension RolloutController {
         }
     }
 
-    /// One trial for each application at most: the first of its choices that the scheduler would start.
     /// A move is an outage, so only a release makes one, and never to repeat a failure.
     private func possible(_ choices: [[RolloutTrial]], isFirst: Bool = false) -> [RolloutTrial] {
         guard !choices.isEmpty else { return [] }
         var rehearsal = Rehearsal(cluster.placement())
-        var (trials, counts, taken) = ([RolloutTrial](), [String: Int](), judgedInPlace)
-        for trial in choices.joined()
-        where !taken.contains(trial.unit.application)
-            && counts[trial.machine, default: 0] < RolloutLimits.trials
-            && rehearsal.startTrial(
-                of: trial.unit, on: trial.machine, mayMove: isFirst && rollout.kind == .release)
-        {
-            trials.append(trial)
-            counts[trial.machine, default: 0] += 1
-            taken.insert(trial.unit.application)
-        }
-        return trials
+        return rehearsal.startTrials(
+            choices, skipped: judgedInPlace, mayMove: isFirst && rollout.kind == .release)
     }
 
     private func place(of trial: RolloutTrial) -> ClusterView.UnitLocation? {

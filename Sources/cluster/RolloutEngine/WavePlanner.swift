@@ -35,21 +35,26 @@ struct WavePlanner {
     private let forcesDrains: Bool
     private var specs: SpecCache
     private var state = State()
+    private var changed: [String] = []
 
     init(_ view: ClusterView, _ rollout: ReleaseRollout, voters: [RebootSurvey.Voter]) {
         (self.view, specs) = (view, SpecCache(view))
         forcesDrains = rollout.drainSeconds > 0
         state.drains = rollout.kind == .release ? Rehearsal(view.placement()) : nil
-        if rollout.kind == .release { state.switches = PlannedSwitches(view) }
+        state.switches = PlannedSwitches(view, for: rollout.kind)
         state.survey.voters = voters
         state.survey.instances = view.instances.sorted { $0.key < $1.key }.map(\.value)
     }
 
     /// Up to `size` of the candidates. If none of them may go down, it is the first, with its obstacle.
-    /// A further call plans the wave after this one.
-    mutating func wave(from candidates: [String], size: Int) -> [Entry] {
+    /// A further call plans the wave after this one. `remaining` are all that have yet to change.
+    mutating func wave(from candidates: [String], _ order: WaveOrder, remaining: [String])
+        -> [Entry]
+    {
+        let size = order.size
         var hints = RolloutHints()
-        for name in candidates { hints.machines[name] = .drainedLater }
+        for name in remaining { hints.machines[name] = .drainedLater }
+        for name in order.upcoming { hints.machines[name] = .drainedSoon }
         for name in candidates.prefix(size) { hints.machines[name] = .avoided }
         state.drains?.set(hints)
         var (entries, tried) = ([Entry](), 0)
@@ -64,6 +69,26 @@ struct WavePlanner {
         if entries.isEmpty, let first = candidates.first { entries = [add(first, isFirst: true)] }
         end(entries)
         return entries
+    }
+
+    /// The volumes as they are after the waves that have been planned.
+    var switches: PlannedSwitches { state.switches }
+
+    /// The trials that follow a release's wave: one for each application that has not run on a
+    /// changed machine. Each unit then stays there.
+    mutating func trials(after wave: [String]) -> [RolloutTrial] {
+        guard var drains = state.drains.take() else { return [] }
+        changed += wave
+        let tried = Set(changed.flatMap(drains.units(on:)).map(\.application))
+        let choices = view.locations.keys.filter { !tried.contains($0.application) }.sorted().map {
+            unit in
+            wave.map { RolloutTrial(unit: unit, machine: $0) }
+        }
+        let trials = drains.startTrials(choices, skipped: [], mayMove: true)
+        for trial in trials { drains.endTrial(of: trial.unit, on: trial.machine) }
+        state.drains = drains
+        relocate(Dictionary(uniqueKeysWithValues: trials.map { ($0.unit, $0.machine) }))
+        return trials
     }
 
     /// A wave stays in one zone. A daemon of an earlier release knows only turns of its own.
@@ -145,6 +170,10 @@ struct WavePlanner {
         var targets: [String: String] = [:]
         for case .moves(let unit, let target) in wave.flatMap(\.moves) { targets[unit] = target }
         for (unit, target) in wave.flatMap(\.switches) { targets[unit] = target }
+        relocate(targets)
+    }
+
+    private mutating func relocate(_ targets: [String: String]) {
         for index in state.survey.instances.indices where !targets.isEmpty {
             if let target = targets[state.survey.instances[index].unit] {
                 state.survey.instances[index].machine = target

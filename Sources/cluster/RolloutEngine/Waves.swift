@@ -20,7 +20,7 @@ extension RolloutController {
         }
         guard let ready = readyCandidates(order), isQuiet() else { return }
         var planner = WavePlanner(cluster, rollout, voters: voters)
-        let wave = planner.wave(from: ready, size: order.size)
+        let wave = planner.wave(from: ready, order, remaining: remaining)
         if let obstacle = wave[0].obstacle {
             return wait(
                 for: "'\(wave[0].machine)' to be allowed to go down: \(obstacle)",
@@ -42,6 +42,7 @@ extension RolloutController {
             suspect.isEmpty ? names : suspect,
             changed: done.filter { rollout.hasChanged($0, in: cluster) }.map(\.name),
             done: done.count, voters: voters, parallel: Int(rollout.parallel),
+            switches: PlannedSwitches(cluster, for: rollout.kind), in: cluster,
             isRollback: rollout.rollingBack)
     }
 
@@ -50,7 +51,7 @@ extension RolloutController {
         guard rollout.kind == .release, !rollout.rollingBack else { return order.candidates }
         let open = order.candidates.filter { cluster.updateRecords[$0]?.outsideWindow == false }
         let next = (open.isEmpty ? order.candidates : open).prefix(order.size)
-        prepare(next + (order.isCanary ? [] : order.queue.prefix(2 * Int(rollout.parallel))))
+        prepare(next + order.upcoming)
         guard !open.isEmpty else {
             report(waitingFor: "a maintenance window of \(listed(machines: Array(next)))", until: 0)
             postponeDeadlines()
@@ -116,6 +117,11 @@ extension RolloutController {
             postponeDeadlines()
         } else if let holder = cluster.lockHolders.first {
             wait(for: "'\(holder)' to release the reboot lock", within: RolloutLimits.wait)
+        } else if !rollout.rollingBack, let machine = emptyingMachine {
+            report(
+                waitingFor: "the volumes to leave '\(machine)', which is being retired or drained",
+                until: 0)
+            postponeDeadlines()
         } else if !rollout.rollingBack, let problem = findings.obstacle {
             wait(for: findings.describe(problem), within: RolloutLimits.verification)
         } else {

@@ -33,6 +33,7 @@ struct RolloutAdapter: LeaderController {
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         RolloutKind.allCases.contains { view.active($0) != nil }
+            || key.starts(with: SystemKeys.projects)
     }
 
     mutating func interrupt() {
