@@ -57,6 +57,45 @@ import Wire
         #expect(retirement.next(without("m1", bench), members: members("m2")) == .forget)
     }
 
+    @Test func aRolloutThatHasReachedTheMachineGoesFirst() {
+        var view = Bench().view
+        let retirement = Retirement(of: "m1", view, isForced: false, mayPromote: false)
+        view.releaseRollout = ReleaseRollout(version: "2")
+        view.releaseRollout?.machines = [RolloutMachine(name: "m1")]
+        let wait = "the rollout of version 2 to finish with 'm1'"
+        for (stage, step) in [
+            (.preparing, .drain), (.changing, .wait(wait)), (.verifying, .wait(wait)),
+            (.done, .drain),
+        ] as [(RolloutStage, Retirement.Step)] {
+            view.releaseRollout?.machines[0].stage = stage
+            #expect(retirement.next(view, members: []) == step)
+        }
+    }
+
+    @Test func aMachineThatRebootsIsNotTakenForDeadUntilItIsOverdue() {
+        var view = without("m1", Bench())
+        view.rebootLocks["m1"] = RebootRecord(asked: 1, granted: 2)
+        let retirement = Retirement(of: "m1", view, isForced: false, mayPromote: false)
+        #expect(!retirement.isDead && retirement.losses(in: view) == [])
+        #expect(
+            "\(retirement.next(view, members: []))".hasPrefix("wait(\"the planned reboot of"))
+        view.problemRecords["machine/m1"] = ProblemRecord(kind: "machine-offline")
+        #expect(Retirement(of: "m1", view, isForced: false, mayPromote: false).isDead)
+    }
+
+    @Test func aMemberWaitsForTheRebootOfAnother() {
+        var (retirement, view) = emptied()
+        view.rebootLocks["m3"] = RebootRecord(asked: 1, granted: 2)
+        #expect(
+            retirement.next(view, members: members("m1", "m2", "m3"))
+                == .wait("the planned reboot of 'm3'"))
+        #expect(retirement.next(view, members: members("m2", "m3")) == .stop)
+        retirement.finished(.stop)
+        view.rebootLocks["m1"] = RebootRecord(asked: 1, granted: 2)
+        view.machines["m1"] = nil
+        #expect(retirement.next(view, members: members("m2", "m3")) == .forget)
+    }
+
     /// A retirement of m1 whose volumes have moved.
     private func emptied(isForced: Bool = false) -> (Retirement, ClusterView) {
         let bench = Bench()

@@ -2,6 +2,7 @@
 ///
 /// - `Membership` says how many members a cluster should have, and which workers become one.
 /// - `Retirement` orders the steps by which a machine leaves with its data and its membership.
+/// - `PlannedChanges` names the reboots and rollouts that it waits for.
 /// - `Settling` says when the cluster is healthy again.
 /// - `EndpointList` keeps the addresses in an operator's config file current.
 ///

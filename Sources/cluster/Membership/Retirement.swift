@@ -27,7 +27,7 @@ package struct Retirement: Sendable {
     }
 
     package let machine: String
-    /// It was offline when the operator agreed. Only then may its data be given up.
+    /// It was offline when the operator agreed, and not for a reboot. Only then may its data be given up.
     package let isDead: Bool
     /// The domains whose DNS records lead to this machine alone.
     package var soleDomains: [String] = []
@@ -39,7 +39,7 @@ package struct Retirement: Sendable {
     /// Without `mayPromote`, no worker takes the machine's place in the store.
     package init(of machine: String, _ view: ClusterView, isForced: Bool, mayPromote: Bool) {
         (self.machine, self.isForced, self.mayPromote) = (machine, isForced, mayPromote)
-        isDead = view.machines[machine] == nil
+        isDead = view.machines[machine] == nil && !PlannedChanges(view: view).isRebooting(machine)
     }
 
     package mutating func finished(_ step: Step) { taken.append(step) }
@@ -57,6 +57,7 @@ package struct Retirement: Sendable {
     package func next(_ view: ClusterView, members: [MemberInfo]) -> Step {
         let isOnline = view.machines[machine] != nil
         if isOnline, isDead { return .refuse("it is online again. Run this command again") }
+        if let change = awaitedChange(view, members) { return .wait(change) }
         if isOnline, let other = downMember(view, members) {
             return .refuse(
                 "the member '\(other)' is down. Start it or retire it, and run this command again")
@@ -68,6 +69,16 @@ package struct Retirement: Sendable {
         if let step = handingOver(view, members, isOnline: isOnline) { return step }
         guard isOnline else { return .forget }
         return taken.contains(.stop) ? .wait("'\(machine)' to stop") : .stop
+    }
+
+    /// A rollout or a reboot that has reached the machine goes first. So does one that has reached
+    /// another member, while this machine still votes.
+    private func awaitedChange(_ view: ClusterView, _ members: [MemberInfo]) -> String? {
+        guard !isDead, !taken.contains(.stop) else { return nil }
+        let (changes, names) = (PlannedChanges(view: view), members.map(\.name))
+        let others = names.contains(machine) && view.machines[machine] != nil ? names : []
+        return changes.awaited(on: machine, includingTrial: true)
+            ?? others.lazy.compactMap { changes.awaited(on: $0, includingTrial: false) }.first
     }
 
     // MARK: Data

@@ -86,7 +86,7 @@ struct RetirementRun {
     /// Returns what the step has to wait for; nil if it is done.
     private func perform(_ step: Retirement.Step) throws(CommandError) -> String? {
         switch step {
-        case .drain: try drain()
+        case .drain: return try drain()
         case .promoteCopy(let volume):
             try run(VolumePromoteVerb.self, ["--yes", "--machine", machine, "--", volume])
         case .restore(let volume):
@@ -123,12 +123,16 @@ struct RetirementRun {
         return nil
     }
 
-    private func drain() throws(CommandError) {
+    /// Returns the reboot that has interrupted it, if any.
+    private func drain() throws(CommandError) -> String? {
         do throws(CommandError) {
             try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
+            return nil
         } catch {
             // The machine may have failed meanwhile, which adding a machine would not fix.
-            if let step = try? nextStep(), case .refuse = step { _ = try perform(step) }
+            let step = try? nextStep()
+            if case .wait(let reason)? = step { return reason }
+            if let step, case .refuse = step { _ = try perform(step) }
             throw .failed(
                 "\(error.message)\nAdd a machine, or change what cannot move, and run the same command "
                     + "again. 'martlet machine uncordon \(machine)' calls the retirement off")
