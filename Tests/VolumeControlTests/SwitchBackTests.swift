@@ -75,6 +75,35 @@ import Wire
         #expect(bench.last?.plannedSwitch?.fault == "'db.service' is exited")
     }
 
+    /// Returns the seconds until the data goes back. The database exits once a second.
+    private func crash(meanwhile: (Int) -> Void = { _ in }) -> Int? {
+        bench.run(until: .starting)
+        return (1...70).first { second in
+            var report = UnitReport(active: "activating", sub: "auto-restart")
+            (report.automaticRestarts, report.crashLoopSince) = (UInt32(second), second < 3 ? 0 : 1)
+            bench.apply(.report(of: "db.service", on: "m2", report))
+            meanwhile(second)
+            bench.run(1)
+            return bench.last?.plannedSwitch?.goesBack == true
+        }
+    }
+
+    @Test func aCrashLoopSendsItBackAtOnce() {
+        #expect(crash() == 3)
+        #expect(bench.last?.plannedSwitch?.unit == "db.service")
+    }
+
+    @Test func aCrashLoopProvesNothingWhileAnotherServiceStarts() {
+        let text = "[Service]\nExecStart=/bin/cache\n"
+        bench.apply(.unit("cache.service", DesiredUnitRecord(text: text, target: .launched)))
+        bench.apply(.assignment(of: "cache.service", on: "m3", Assignment(target: .running)))
+        let seconds = crash { second in
+            let report = UnitReport(active: second < 20 ? "activating" : "active")
+            bench.apply(.report(of: "cache.service", on: "m3", report))
+        }
+        #expect(seconds == 22)
+    }
+
     @Test func itGoesBackOnlyOnce() {
         failSwitch()
         bench.isHealthy = false

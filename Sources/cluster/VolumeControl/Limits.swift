@@ -15,6 +15,8 @@ enum Limits {
     static let silence = Instant.Span.seconds(30)
     /// How long units may take to stop.
     static let units = Instant.Span.seconds(300)
+    /// An exit this soon after another unit has come up may still be for want of it.
+    static let dependency = Instant.Span.seconds(2)
     /// After a longer gap between two steps, no condition is known to have lasted.
     static let gap = Instant.Span.seconds(15)
     /// How long the record of a finished operation is kept.

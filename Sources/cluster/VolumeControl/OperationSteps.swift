@@ -257,6 +257,9 @@ struct OperationSteps {
         let canGoBack = operation.plannedSwitch?.goesBack == false
         switch draft.verdict(on: group, under: canGoBack ? .plannedSwitch : .move) {
         case .passed: draft.enter(.done, operation)
+        case .waiting
+        where canGoBack && CertainFailure(draft: draft).isShown(by: group, in: operation):
+            failStart(operation, of: group, doubt)
         case .waiting: draft.change(operation) { $0.reason = String(doubt.prefix(Limits.reason)) }
         case .failed: failStart(operation, of: group, doubt)
         }
