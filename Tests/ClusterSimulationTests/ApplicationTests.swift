@@ -36,6 +36,13 @@ import Testing
         #expect(report != nil && report?.violation == nil)
     }
 
+    /// `SwitchChecks` and `SpreadChecks` judge these runs.
+    @Test func aCalmRolloutSwitchesTheDatabaseOnce() {
+        let reports = (1...6).map { ClusterSimulation.run(options($0, only: "release")) }
+        #expect(reports.compactMap(\.violation).isEmpty)
+        #expect(reports.contains { $0.counters.switches == 1 && $0.counters.rollouts > 0 })
+    }
+
     @Test func aSeedMakesTheSameRunAgain() {
         var options = ClusterSimulation.Options(seed: 5)
         options.hasApplication = true

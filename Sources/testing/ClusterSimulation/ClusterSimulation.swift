@@ -27,7 +27,7 @@
 ///   `Exclusive=` unit runs twice; a running unit is stopped only for a recorded cause, and within
 ///   its template's budget; every pending unit has a reason; one machine in a zone reboots at a
 ///   time; a unit that never ran is not reported as ended; the cluster converges once the faults
-///   end, and leaves no unit files behind.
+///   end, with its replicas spread, and leaves no unit files behind.
 ///
 /// Imports: `Scheduling`, `Leading`, `Compose`, the cores below them, the machines of `UpdateSimulation`,
 /// and the clock and event queue of `Simulation`. Never: sockets, files, real clocks, threads.

@@ -17,6 +17,8 @@ extension ClusterSimulation {
         package var startsWithData = 0
         package var abandonments = 0
         package var handovers = 0
+        /// The moves to a standby copy in the waves of rollouts.
+        package var switches = 0
         /// The faults at a step of a move or a promotion.
         package var handoverFaults = 0
         /// The machines that were removed or reset.
@@ -48,7 +50,8 @@ extension ClusterSimulation {
                 \.userActions,
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
                 \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings, \.commands,
-                \.handoverFaults, \.removals, \.losses, \.suggestedCommands, \.autoUpdates,
+                \.switches, \.handoverFaults, \.removals, \.losses, \.suggestedCommands,
+                \.autoUpdates,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

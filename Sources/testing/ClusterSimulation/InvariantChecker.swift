@@ -90,7 +90,7 @@ struct InvariantChecker {
                 return "the file of '\(name)' is left on \(node.name)"
             }
         }
-        return nil
+        return SpreadChecks.divergence(view, world)
     }
 
     /// Whether its rolling update has stopped, so that old and surge instances may remain.

@@ -24,6 +24,7 @@ final class OutcomeChecks {
     private var halts: [RolloutKind: Set<String>] = [:]
     /// The services that could not judge a rollout, because the operator had stopped them.
     private var unjudged: [RolloutKind: Set<Role>] = [:]
+    private var switches = SwitchChecks()
 
     private var world: World { trial.world }
     private var project: ProjectRecord? { trial.view.projects[DrawnProject.name] }
@@ -54,6 +55,7 @@ final class OutcomeChecks {
         followDeployment()
         follow(.release)
         follow(.config)
+        switches.storeChanged(trial)
         if exchange(&networkRevision, with: trial.view.networkRevision) != networkRevision {
             checkAddresses()
         }
@@ -135,7 +137,10 @@ final class OutcomeChecks {
         let listed =
             problems.filter { !$0.kind.isDataLoss }
             + (outage(of: role) > Limits.plannedOutage ? [] : transitions)
-        guard !listed.contains(where: { [.unit, .service, .volume].contains($0.subject.kind) })
+        guard
+            !listed.contains(where: {
+                [.unit, .service, .volume].contains($0.subject.kind) && $0.kind != .replicasTogether
+            })
         else { return }
         world.fail("the application is called healthy, and '\(role)' does not work")
     }
@@ -222,6 +227,7 @@ final class OutcomeChecks {
             return copies.count > 1 && trial.project.isSingleton(role)
                 ? "'\(role)' runs twice" : nil
         }
+        if role == .web, let crowding = SpreadChecks.divergence(trial) { return crowding }
         let wanted = role == .web ? trial.project.webReplicas : 1
         return copies.count == wanted
             && copies.allSatisfy { $0.works && $0.container.build == trial.project.current[role] }
