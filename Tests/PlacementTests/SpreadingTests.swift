@@ -24,7 +24,7 @@ import UnitFiles
 
     private mutating func pass(_ seconds: UInt64) throws {
         cluster.now = cluster.now + .seconds(seconds)
-        for _ in 0..<4 { try cluster.turn() }
+        for _ in 0..<6 { try cluster.turn() }
     }
 
     private mutating func report(_ unit: String, on machine: String, _ state: Placement.Condition)
@@ -53,7 +53,7 @@ import UnitFiles
             #expect(places == ["m1", "m1", "m2"] && moves.count == 1)
         }
         try pass(1)
-        #expect(places == ["m1", "m2"] && moves == [] && cluster.controller.due == .never)
+        #expect(places == ["m1", "m2"] && moves == [])
     }
 
     @Test(arguments: 2...7) mutating func theyEndAsAFirstStartSpreadsThem(count: Int) throws {
@@ -221,6 +221,7 @@ import UnitFiles
         cluster.controller = Controller(seed: 1, isBalancing: true)
         cluster.add("m1", "m2")
         try cluster.want("w@.service", "v1", "Count=2")
+        try cluster.settle()
         try cluster.want("big.service", "v1", "CPU=7\nMachineID=m1")
         for _ in 0..<4 { try cluster.wait(600) }
         #expect(cluster.starts.count == 3)

@@ -21,7 +21,7 @@ import Wire
         cluster.view.apply(.volume(record, isStored: true))
         guard let standby else { return }
         let data = VolumeSet(
-            volumes: [VolumeName(name: name, kind: .stateDirectory)], units: [unit])
+            volumes: [VolumeName(name: name, isStateDirectory: true)], units: [unit])
         let copy = VolumeCopy(
             id: UInt64(cluster.view.volumes!.count), role: .standby, data: data, machine: standby,
             machineID: standby, source: machine)

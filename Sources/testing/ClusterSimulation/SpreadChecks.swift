@@ -24,12 +24,13 @@ enum SpreadChecks {
                 let own = world.nodes.firstIndex(where: { view.isUp(name.description, on: $0.name) }
                 )
             else { continue }
-            let better = world.nodes.indices.first {
-                counts[$0] + 1 < counts[own]
-                    && view.obstacle(name, spec, on: world.nodes[$0].name, world) == nil
-                    && !view.isReplaced(name, spec, on: world.nodes[$0].name, world)
-                    && (spec.spread == nil || world.nodes[$0].zone == world.nodes[own].zone
-                        || isEmpty(world.nodes[$0].zone, of: counts, world))
+            let better = world.nodes.indices.first { other in
+                let (node, zone) = (world.nodes[other], world.nodes[other].zone)
+                guard counts[other] + 1 < counts[own],
+                    isEligible(node, for: name, spec, view, world)
+                else { return false }
+                if spec.spread == nil || zone == world.nodes[own].zone { return true }
+                return isEmpty(zone, of: counts, world)
             }
             if let better {
                 return "\(counts[own]) replicas of '\(template)' run on \(world.nodes[own].name), "
@@ -44,6 +45,14 @@ enum SpreadChecks {
         let counts = trial.hosts.map { $0.copies.count { $0.role == .web } }
         guard !trial.project.webSharesData, counts.max()! > counts.min()! + 1 else { return nil }
         return "the replicas of 'web' are not spread: \(counts)"
+    }
+
+    private static func isEligible(
+        _ node: Node, for name: UnitName, _ spec: UnitSpec, _ view: LeaderView, _ world: World
+    ) -> Bool {
+        let views = [view, view.withGlobalUnitsUpdated(world)]
+        return views.allSatisfy { $0.obstacle(name, spec, on: node.name, world) == nil }
+            && !view.isReplaced(name, spec, on: node.name, world)
     }
 
     private static func isFree(_ spec: UnitSpec, _ text: String) -> Bool {

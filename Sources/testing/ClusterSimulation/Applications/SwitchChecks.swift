@@ -36,11 +36,13 @@ struct SwitchChecks {
     ) -> Bool {
         let view = trial.view
         let isAnyAway = pair.contains { name in
-            view.machines[name] == nil && view.rebootLocks[name] == nil || view.marks[name] != nil
-                || active.skipped.contains(name) || view.updateRecords[name]?.hold.isEmpty != true
+            if view.machines[name] == nil, view.rebootLocks[name] == nil { return true }
+            if view.marks[name] != nil || active.skipped.contains(name) { return true }
+            return view.updateRecords[name]?.hold.isEmpty != true
         }
-        return isAnyAway || active.rollingBack || active.phase == .halted
-            || trial.world.store.cluster > 0 || standby.map { !pair.contains($0.machine) } == true
-            || switches.isEmpty && (standby == nil || trial.isStopped(.db))
+        if isAnyAway || active.rollingBack || active.phase == .halted { return true }
+        if trial.world.store.cluster > 0 { return true }
+        guard let standby else { return switches.isEmpty }
+        return !pair.contains(standby.machine) || switches.isEmpty && trial.isStopped(.db)
     }
 }
