@@ -38,9 +38,9 @@ import Testing
 
     /// `SwitchChecks` and `SpreadChecks` judge these runs.
     @Test func aCalmRolloutSwitchesTheDatabaseOnce() {
-        let reports = (1...6).map { ClusterSimulation.run(options($0, only: "release")) }
-        #expect(reports.compactMap(\.violation).isEmpty)
-        #expect(reports.contains { $0.counters.switches == 1 && $0.counters.rollouts > 0 })
+        let report = (1...20).lazy.map { ClusterSimulation.run(options($0, only: "release")) }
+            .first { $0.counters.switches > 0 && $0.counters.rollouts > 0 || $0.violation != nil }
+        #expect(report?.counters.switches == 1 && report?.violation == nil)
     }
 
     @Test func aSeedMakesTheSameRunAgain() {

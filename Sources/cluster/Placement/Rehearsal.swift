@@ -101,14 +101,14 @@ package struct Rehearsal {
         return true
     }
 
-    /// The trial has passed, and the unit stays on its machine.
-    package mutating func endTrial(of unit: String, on machine: String) {
-        guard let name = try? UnitName(unit) else { return }
+    /// The trial has passed, and the unit stays on its machine. Returns the one that it has left.
+    package mutating func endTrial(of unit: String, on machine: String) -> String? {
+        guard let name = try? UnitName(unit) else { return nil }
         var reasons: [String: String] = [:]
-        for other in placement.statuses(of: name) where other.machine != machine {
-            carryOut(.release(unit, from: other.machine), &reasons)
-        }
+        let others = placement.statuses(of: name).filter { $0.machine != machine }
+        for other in others { carryOut(.release(unit, from: other.machine), &reasons) }
         carryOut(.assign(unit, to: machine), &reasons)
+        return others.first { $0.assigned?.target != nil }?.machine
     }
 
     /// The units that are assigned to the machine, except global ones.

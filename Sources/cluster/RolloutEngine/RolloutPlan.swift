@@ -190,7 +190,9 @@ package struct RolloutPlan {
             let wave = planner.wave(from: order.candidates, order, remaining: remaining)
             let (number, taken) = (waves + 1, Set(wave.map(\.machine)))
             for entry in wave { add(entry, toWave: number, isCanary: order.isCanary) }
-            for trial in planner.trials(after: wave.map(\.machine)) { add(trial, &specs) }
+            for (trial, source) in planner.trials(after: wave.map(\.machine)) {
+                add(trial, from: source, &specs)
+            }
             remaining.removeAll(where: taken.contains)
             estimate(wave, isFirst: number == 1)
         }
@@ -222,11 +224,15 @@ package struct RolloutPlan {
         checkDrain(entry)
     }
 
-    private mutating func add(_ trial: RolloutTrial, _ specs: inout SpecCache) {
+    private mutating func add(_ trial: RolloutTrial, from source: String?, _ specs: inout SpecCache)
+    {
         guard let index = steps.lastIndex(where: { $0.machine == trial.machine }),
             let stored = specs[trial.unit]
         else { return }
         steps[index].trials.append("\(trial.unit) to \(trial.machine)")
+        if let source, let warning = specs.warning(aboutMoving: trial.unit, from: source) {
+            warnings.append(warning)
+        }
         guard !stored.desired.lifecycle(stored.spec).overlaps else { return }
         steps[index].outages = (steps[index].outages + [trial.unit]).withoutRepeats
         warnings.append(

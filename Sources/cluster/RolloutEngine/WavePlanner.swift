@@ -76,7 +76,7 @@ struct WavePlanner {
 
     /// The trials that follow a release's wave: one for each application that has not run on a
     /// changed machine. Each unit then stays there.
-    mutating func trials(after wave: [String]) -> [RolloutTrial] {
+    mutating func trials(after wave: [String]) -> [(trial: RolloutTrial, source: String?)] {
         guard var drains = state.drains.take() else { return [] }
         changed += wave
         let tried = Set(changed.flatMap(drains.units(on:)).map(\.application))
@@ -85,10 +85,10 @@ struct WavePlanner {
             wave.map { RolloutTrial(unit: unit, machine: $0) }
         }
         let trials = drains.startTrials(choices, skipped: [], mayMove: true)
-        for trial in trials { drains.endTrial(of: trial.unit, on: trial.machine) }
+        let sources = trials.map { drains.endTrial(of: $0.unit, on: $0.machine) }
         state.drains = drains
         relocate(Dictionary(uniqueKeysWithValues: trials.map { ($0.unit, $0.machine) }))
-        return trials
+        return zip(trials, sources).map { (trial: $0, source: $1) }
     }
 
     /// A wave stays in one zone. A daemon of an earlier release knows only turns of its own.

@@ -15,15 +15,12 @@ enum SpreadChecks {
         for (name, desired) in wanted where !leaders.contains(name) {
             guard let template = name.template, view.desiredState(of: template) == desired,
                 let spec = world.unitSpec(desired.text, of: name), isFree(spec, desired.text),
-
                 [nil, .done, .reverted].contains(view.rollouts[template.description]?.phase),
                 !view.mayBeHeldByData(name, world)
             else { continue }
             let counts = world.nodes.map { replicas(of: template, on: $0, world).count }
-            guard
-                let own = world.nodes.firstIndex(where: { view.isUp(name.description, on: $0.name) }
-                )
-            else { continue }
+            let home = world.nodes.firstIndex { view.isUp(name.description, on: $0.name) }
+            guard let own = home else { continue }
             let better = world.nodes.indices.first { other in
                 let (node, zone) = (world.nodes[other], world.nodes[other].zone)
                 guard counts[other] + 1 < counts[own],
