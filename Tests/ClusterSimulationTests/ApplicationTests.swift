@@ -36,6 +36,13 @@ import Testing
         #expect(report != nil && report?.violation == nil)
     }
 
+    /// `SwitchChecks` and `SpreadChecks` judge these runs.
+    @Test func aCalmRolloutSwitchesTheDatabaseOnce() {
+        let report = (1...20).lazy.map { ClusterSimulation.run(options($0, only: "release")) }
+            .first { $0.counters.switches > 0 && $0.counters.rollouts > 0 || $0.violation != nil }
+        #expect(report?.counters.switches == 1 && report?.violation == nil)
+    }
+
     @Test func aSeedMakesTheSameRunAgain() {
         var options = ClusterSimulation.Options(seed: 5)
         options.hasApplication = true
