@@ -12,12 +12,18 @@ package import Wire
 ///
 /// A program such as Redis replaces its only file by a rename, and that is no loss. Afterwards it can
 /// look like a file that was deleted and made again, so a census is also taken before each start of a unit.
+///
+/// A file that tar or a file backup has put back is born anew, with the time of its last change. It counts
+/// as left if the census was put back too, or if the census has it as a witness.
 package struct Census {
     private struct File {
         let entry: TreeScan.Entry
         let birth: UInt64
 
         var id: String { Hex.id(Hash64.of(entry.name)) }
+        var changed: UInt64 { Census.lastChange(entry.info) }
+        /// It was copied here with its times, and has not been written since.
+        var isCopied: Bool { changed < birth }
     }
 
     private struct Enough: Error {}
@@ -95,15 +101,20 @@ package struct Census {
     private func census(after last: VolumeCensus) throws -> VolumeCensus {
         let now = Loop.wallClock.nanoseconds
         let limit = max(last.newestBirth, last.time - min(last.time, Limits.tick.nanoseconds))
-        let (files, hasSurvivor) = try sample(seeking: last.hasData ? limit : .max)
+        let (witnesses, wasPutBack) = (Census.witnesses(in: last), wasPutBack)
+        let (files, hasSurvivor) = try sample { file in
+            !last.hasData || file.birth <= limit
+                || file.isCopied && (wasPutBack || witnesses[file.id] ?? .max <= file.changed)
+        }
         let isContinued =
             hasSurvivor || files.contains { last.files.contains($0.id) && mayBeRenamed($0, limit) }
         var next = VolumeCensus(
             time: now, newestBirth: files.map(\.birth).max() ?? 0,
             hasData: last.hasData && isContinued || files.count > Limits.fewFiles
                 || files.contains { $0.entry.info.st_size > 0 },
-            files: files.count > Limits.fewFiles ? [] : files.map(\.id), freshStart: last.freshStart
-        )
+            files: (files.count > Limits.fewFiles ? [] : files.map(\.id))
+                + Census.witnesses(among: files),
+            freshStart: last.freshStart)
         if last.hasData, !isContinued, (try? place.checkLocal()) != nil {
             next.freshStart = VolumeFreshStart(
                 volume: place.name, lastIntact: last.time, beganAgain: now)
@@ -111,17 +122,47 @@ package struct Census {
         return next
     }
 
-    /// Returns the first files, and whether any was born by `limit`. It reads no more than that takes.
-    private func sample(seeking limit: UInt64) throws -> ([File], Bool) {
+    private var wasPutBack: Bool {
+        guard let info = Paths.info(path), let birth = Census.birth(of: Array(path.utf8CString))
+        else { return false }
+        return Census.lastChange(info) < birth
+    }
+
+    /// Each is "ID@SECONDS": a copy of that file has been changed at this time or later. Files that were
+    /// written here are preferred, since an application may fill an empty volume with the others again.
+    private static func witnesses(among files: [File]) -> [String] {
+        let written = files.filter { !$0.isCopied }
+        return (written.isEmpty ? files : written).map {
+            "\($0.id)@\(min($0.birth, $0.changed) / 1_000_000_000)"
+        }
+    }
+
+    /// Their times in nanoseconds, by their IDs.
+    private static func witnesses(in census: VolumeCensus) -> [String: UInt64] {
+        var times: [String: UInt64] = [:]
+        for parts in census.files.map({ $0.split(separator: "@") }) where parts.count == 2 {
+            times[String(parts[0])] = UInt32(parts[1]).map { UInt64($0) * 1_000_000_000 }
+        }
+        return times
+    }
+
+    /// In nanoseconds since 1970. A program can set any time, so it is kept within that of a `UInt32`.
+    private static func lastChange(_ info: stat) -> UInt64 {
+        UInt64(UInt32(clamping: info.st_mtim.tv_sec)) * 1_000_000_000 + UInt64(info.st_mtim.tv_nsec)
+    }
+
+    /// Returns the first files, and whether any is left. It reads no more than that takes.
+    private func sample(isLeft: (File) -> Bool) throws -> ([File], Bool) {
         var (files, isFound) = ([File](), false)
         do {
             try TreeScan.walk(place.data) { entry in
                 guard entry.type == S_IFREG, !entry.name.starts(with: Census.ownFiles),
                     let birth = Census.birth(of: entry.cPath)
                 else { return }
-                isFound = isFound || birth <= limit
+                let file = File(entry: entry, birth: birth)
+                isFound = isFound || isLeft(file)
                 if files.count <= Limits.fewFiles {
-                    files.append(File(entry: entry, birth: birth))
+                    files.append(file)
                 } else if isFound {
                     throw Enough()
                 }
