@@ -102,14 +102,17 @@ package struct ComposeDownVerb: Verb {
             throw .failed("project '\(client.name)' was deployed again, so its volumes are kept")
         }
         let volumes = try plan(client, view)
-        var done: Set<String> = []
+        var (done, trashed) = (Set<String>(), Set<String>())
         var failures = volumes.offline.map {
             "'\($0)' is offline; if it is gone for good, give its copies up with 'martlet volume abandon'"
         }
         for (machine, command) in volumes.deletions {
             session.terminal.show(bar: "deleting the volumes on \(machine)")
             do throws(CommandError) {
-                let exit = try MachineShell(machine, view, session).run(command) { _ in true }
+                let exit = try MachineShell(machine, view, session).run(command) { output in
+                    if !output.isEmpty { trashed.insert(machine) }
+                    return true
+                }
                 guard exit.code == 0 else { throw .failed("on '\(machine)': \(exit.message)") }
                 done.insert(machine)
             } catch {
@@ -121,8 +124,24 @@ package struct ComposeDownVerb: Verb {
         if try !session.commit("forget the volumes", volumes.writes(afterDeletingOn: done)) {
             failures.append("the project was deployed again meanwhile")
         }
+        for machine in trashed.sorted() { freeSpace(on: machine, view, session) }
         guard let failure = failures.first else { return }
         throw .failed(
             "cannot delete all volumes of '\(client.name)': \(failure). Run this command again")
+    }
+
+    /// The volumes are gone by now, and the machine's scheduler finishes this if it fails.
+    private func freeSpace(on machine: String, _ view: ClusterView, _ session: CommandContext) {
+        session.terminal.show(bar: "freeing the space on \(machine)")
+        do throws(CommandError) {
+            defer { session.terminal.eraseBar() }
+            let shell = MachineShell(machine, view, session)
+            let exit = try shell.run(ProjectVolumes.cleanUp) { _ in true }
+            guard exit.code == 0 else { throw .failed(exit.message) }
+        } catch {
+            session.note(
+                "warning: '\(machine)' has not freed the volumes' space yet, and keeps trying: \(error.message)"
+                    .printable)
+        }
     }
 }

@@ -21,21 +21,29 @@ package struct ProjectVolumes {
     /// podman exits with 1 for a volume that it has no record of, such as a written relative mount. It
     /// refuses to remove one that is in use, also by the container of a unit that has ended. Those stay
     /// behind when their project's limits keep podman from running. It only notices the end of a killed
-    /// container when it first fails to remove it.
+    /// container when it first fails to remove it. The script prints what it has put into the trash.
     private static let script = """
+        \(VolumeTrash.function) volumes=/var/lib/containers/storage/volumes; \
         release() { podman ps --all --filter "volume=$1" \
         --format '{{.ID}} {{index .Labels "PODMAN_SYSTEMD_UNIT"}}' | while read -r id unit; do \
         case $unit in *:*) case $(systemctl is-active "$unit") in inactive | failed) \
         { podman rm -f -t 0 "$id" 2>&1 || podman rm -f -t 0 "$id"; } >/dev/null ;; \
         esac ;; esac; done; }; \
-        for name; do case $name in /*) rm -rf --one-file-system "$name" ;; \
-        *) podman volume exists "$name"; case $? in 0) release "$name"; podman volume rm "$name" ;; \
+        unused() { users=$(podman ps --all --quiet --filter "volume=$1") || return; \
+        [ -z "$users" ] || { echo "the volume '$1' is being used by the container" $users >&2; false; }; }; \
+        for name; do case $name in /*) trash "$name" ;; \
+        *) podman volume exists "$name"; case $? in 0) release "$name"; unused "$name" && \
+        trash "$volumes/${name:?}" && podman volume rm "$name" >/dev/null ;; \
         127) ;; \
-        1) rm -rf --one-file-system "/var/lib/containers/storage/volumes/${name:?}" ;; \
+        1) trash "$volumes/${name:?}" ;; \
         *) false ;; esac ;; esac || exit; \
         rm -rf "/var/lib/.martlet-copies/${name##*/}/.census" \
-        "/var/lib/containers/storage/volumes/.martlet-copies/$name/.census"; done
+        "$volumes/.martlet-copies/$name/.census"; done
         """
+
+    /// What to run on each machine whose deletion has printed something, once the records are gone.
+    /// It frees the space, which may take long.
+    package static let cleanUp = ["/bin/sh", "-c", VolumeTrash.emptying]
 
     /// Throws if a unit outside the project names one of them. The deployer writes the list, so
     /// `isForDeployer` leaves out those that are not named after the project.

@@ -74,7 +74,7 @@ struct CopyStore {
                 if !isResumed, let spare = spares.popLast() {
                     try Paths.rename(spare, to: place.incoming)
                 }
-                try spares.forEach(Paths.remove)
+                try place.delete(spares)
                 for marker in ["absent", "installed"] {
                     try Paths.remove("\(place.incoming)/\(marker)")
                 }
@@ -167,7 +167,7 @@ struct CopyStore {
             if try !isFilled(copy) {
                 if task.protects { try mark(copy, "kept") }
                 if task.deletes {
-                    try Paths.remove(place.data)
+                    try place.delete([place.data])
                 } else if try Paths.exists(place.data) {
                     try mark(copy)
                     try place.take(into: copy)
@@ -179,18 +179,13 @@ struct CopyStore {
         }
     }
 
-    /// A copy loses its ID first, so that what a crash leaves of it is not taken for a whole one.
     func discard() throws {
         for place in places where try Paths.exists(place.folder) {
-            let (lock, trash) = (try Paths.lock(place.folder), place.folder + "/trash")
+            let lock = try Paths.lock(place.folder)
             defer { extendLifetime(lock) }
             let spares =
                 task.keepsSpare ? [] : try spares(of: place).map(place.copy) + [place.incoming]
-            try Paths.remove(trash)
-            for path in [place.copy(id)] + spares where try Paths.exists(path) {
-                try Paths.rename(path, to: trash)
-                try Paths.remove(trash)
-            }
+            try place.delete([place.copy(id)] + spares)
         }
     }
 

@@ -97,6 +97,18 @@ package struct VolumePlace {
         throw VolumeFailure("the container \(id.prefix(12)) uses the \(name.volume)")
     }
 
+    /// Deletes the volume's files or a copy. They lose their name first, so that what a crash leaves of
+    /// them is not taken for the whole. The next call, or the next boot, deletes that.
+    func delete(_ paths: [String]) throws {
+        let trash = folder + "/trash"
+        try Paths.remove(trash)
+        for path in paths where try Paths.exists(path) {
+            try Paths.make(folder)
+            try Paths.rename(path, to: trash)
+            try Paths.remove(trash)
+        }
+    }
+
     /// Moves the files into the directory of a copy.
     func take(into copy: String) throws {
         try checkReplaceable()

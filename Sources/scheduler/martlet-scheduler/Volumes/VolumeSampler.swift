@@ -25,6 +25,7 @@ final class VolumeSampler {
     private var isMeasuring = false
     private var hasChanged = false
     private let latent: LatentVolumeWatch
+    private let trash: TrashCollector?
     /// The measurement under way lacks a volume that has been published since.
     private var isOutdated = false
 
@@ -40,6 +41,7 @@ final class VolumeSampler {
         savedNames = (UnitInstaller.text(at: namesFile) ?? "").split(separator: "\n").map(
             String.init)
         latent = LatentVolumeWatch(on: loop, options)
+        trash = isUser ? nil : TrashCollector(on: loop)
         latent.onFound = { [weak self] in self?.announce($0) }
         timer = Timer(on: loop) { [weak self] _ in self?.measure() }
         timer?.start(after: .milliseconds(0))
@@ -86,6 +88,7 @@ final class VolumeSampler {
 
     private func measure() {
         hasChanged = false
+        trash?.collect()
         // A folder that cannot be read is not an empty one.
         guard let podman = entries(of: podmanFolder) else { return scheduleNext() }
         let folders =
