@@ -63,6 +63,12 @@ import Testing
         #expect(run(Transfer.matching(words)).handoverFaults == 1)
     }
 
+    @Test(arguments: UInt64(1)...4)
+    func aStandbyTakesOverFromAMachineThatKeepsDroppingOut(seed: UInt64) {
+        let counters = run(Transfer.matching("limping"), seed: seed)
+        #expect(counters.handovers == 1 && counters.suggestedCommands == 0)
+    }
+
     @Test func operationsSurviveAllFaultsAtOnce() {
         var total = ClusterSimulation.Counters()
         for seed in UInt64(1)...4 { total += run(Transfer.matching("random"), seed: seed) }

@@ -95,6 +95,13 @@ final class Bench {
         work.apply(KeyValue(key: key), VolumeTaskReports(rebooting: true).encoded)
     }
 
+    func withdrawRebootNotice(of machine: String) {
+        work.apply(KeyValue(key: SystemKeys.volumeReports + machine.utf8), nil)
+    }
+
+    /// The scheduler that leads from now on has seen nothing of what came before.
+    func changeLeader() { (controller, term) = (VolumeController(), term + 1) }
+
     func stall(for span: Instant.Span) { now = now + span }
 
     /// One step a second.

@@ -189,7 +189,7 @@ extension ClusterView {
                 "volume/\(copy.machine)/\(name)", .volumeLost, isNeeded ? .error : .warning,
                 .init(.volume, name),
                 "is on '\(copy.machine)', which \(state); used by \(users)"
-                    + (isNeeded ? promotionNotice(for: copy.data, &specs) : ""),
+                    + (isNeeded ? promotionNotice(for: copy.data, on: copy.machine, &specs) : ""),
                 run: remedy(forLost: copy.data))
             return Finding(problem).excused(if: reboots.machines.contains(copy.machine))
         }

@@ -124,14 +124,27 @@ extension ClusterView {
             ? "martlet volume restore \(data.name.shellWord)" : "martlet volume list"
     }
 
-    /// A sentence to append; empty unless the standby copy may take over without an operator.
-    func promotionNotice(for data: VolumeSet, _ specs: inout SpecCache) -> String {
+    /// A sentence to append about `promote=`; empty without that. The leader records why it does not
+    /// promote as a failed operation.
+    func promotionNotice(for data: VolumeSet, on machine: String, _ specs: inout SpecCache)
+        -> String
+    {
+        let attempts = volumeTransfers.operations(on: data).filter {
+            $0.kind == .promote && $0.source == machine
+        }
+        if let open = attempts.last(where: { !$0.isOver }) {
+            return "; its copy on '\(open.target)' is taking over"
+        }
+        if let failed = attempts.last(where: { $0.automatic && $0.phase == .failed }) {
+            return failed.target.isEmpty
+                ? "; no copy will take over by itself: \(failed.reason)"
+                : "; its standby copy has failed to take over, and tries again: \(failed.reason)"
+        }
         guard let copy = volumeTransfers.standby(of: data), copy.role == .standby, copy.fenced,
             machines.has(copy.machine, id: copy.machineID),
-            let limit = copy.contents.units.compactMap({ specs[$0]?.spec }).standby?.promote
+            copy.contents.units.compactMap({ specs[$0]?.spec }).standby?.promote != nil
         else { return "" }
-        return
-            "; its standby copy on '\(copy.machine)' takes over by itself if it is at most \(limit.wholeSeconds) s behind"
+        return "; its standby copy on '\(copy.machine)' takes over by itself"
     }
 
     /// Whether a move holds the unit, and has not overrun.

@@ -10,8 +10,8 @@ struct AutomaticOperations {
 
     private var view: ClusterView { draft.view }
 
-    /// The volume with the oldest standby copy comes first.
-    func run() {
+    /// The volume with the oldest standby copy comes first. `downtimes` is kept from step to step.
+    func run(_ downtimes: inout [String: Downtime]) {
         let sources = Set(draft.transfers.copies.map(\.source)).filter {
             view.rebootLocks[$0] != nil
         }
@@ -21,7 +21,18 @@ struct AutomaticOperations {
         let standbys = groups.filter { !$0.data.volumes.isEmpty }.map { group in
             (group, draft.transfers.copies(of: group.data).first { $0.role == .standby })
         }
+        let earlier = exchange(&downtimes, with: [:])
         for (group, standby) in standbys.sorted(by: { $0.1?.time ?? 0 < $1.1?.time ?? 0 }) {
+            if let limit = group.standby?.promote {
+                let key = "\(group.data.id) \(group.machine)"
+                var downtime = earlier[key] ?? Downtime()
+                downtime.observe(group, standby, draft)
+                downtimes[key] = downtime
+                promote(
+                    standby,
+                    AutomaticPromotion(group: group, limit: limit, downtime: downtime, draft: draft)
+                )
+            }
             consider(group, standby)
         }
         for failed in draft.transfers.operations
@@ -35,10 +46,8 @@ struct AutomaticOperations {
     private func consider(_ group: VolumeGroup, _ standby: VolumeCopy?) {
         let open = draft.transfers.operations(on: group.data).filter { !$0.isOver }
         guard group.isOnline(view.machines) else {
-            let absence = draft.duration(of: "offline \(group.machine)")
-            if let standby, open.allSatisfy(\.awaitsSource), !draft.isInDoubt(group) {
-                promote(standby, of: group, absence)
-            }
+            // The loss of a later promotion goes by this timer.
+            _ = draft.duration(of: "offline \(group.machine)")
             return
         }
         guard open.allSatisfy({ $0.kind == .replicate }) else { return }
@@ -106,19 +115,30 @@ struct AutomaticOperations {
             planned: draft.fault(of: group) == nil ? planned : nil)
     }
 
-    private func promote(_ standby: VolumeCopy, of group: VolumeGroup, _ absence: Instant.Span) {
-        let isRebooting =
-            view.holdsRebootLock(group.machine) || draft.work.hasAnnouncedReboot(group.machine)
-        let age = Instant(nanoseconds: draft.context.time).since(
-            Instant(nanoseconds: standby.time) + absence)
-        guard let limit = group.standby?.promote, age <= limit,
-            absence >= (isRebooting ? Limits.away : Limits.lost),
-            standby.fenced, draft.isFenced(group), standby.contents.volumes == group.data.volumes,
-            !view.runningUnits(of: group).isEmpty, group.anchor == nil,
-            view.machines.has(standby.machine, id: standby.machineID),
-            mayTry(.promote, group, after: Limits.lost)
+    /// A refusal is recorded as a failed promotion for as long as it holds. A machine's return ends the
+    /// pause after a real failure, since one that keeps dropping out leaves little time.
+    private func promote(_ standby: VolumeCopy?, _ promotion: AutomaticPromotion) {
+        let group = promotion.group
+        let failure = lastFailure(.promote, group)
+        guard !group.isOnline(view.machines) else {
+            if let failure, !draft.hasWritten(failure.key), draft.hasRoom { draft.delete(failure) }
+            return
+        }
+        let absence = draft.duration(of: "offline \(group.machine)")
+        guard
+            draft.transfers.operations(on: group.data).allSatisfy({ $0.isOver || $0.awaitsSource })
         else { return }
-        start(.promote, group, .machine(standby.machine), copy: standby.id)
+        let refusal = failure?.target.isEmpty == true ? failure : nil
+        switch promotion.verdict(on: standby, after: absence) {
+        case .refuse(let reason):
+            if refusal?.reason != reason, draft.hasRoom { start(.promote, group, .refused(reason)) }
+        case .wait:
+            if let refusal, absence >= Limits.dropout, draft.hasRoom { draft.delete(refusal) }
+        case .promote(let copy):
+            if let refusal { draft.delete(refusal) }
+            guard mayTry(.promote, group, after: Limits.lost) else { return }
+            start(.promote, group, .machine(copy.machine), copy: copy.id)
+        }
     }
 
     private func replicate(_ group: VolumeGroup, _ standby: VolumeCopy?, _ policy: StandbyPolicy) {

@@ -21,6 +21,9 @@ enum Limits {
     static let record = Instant.Span.seconds(3_600)
     /// The longest pause after an automatic operation has failed.
     static let backoff = Instant.Span.seconds(300)
+    /// A machine's outages add up within this window, once the present one has lasted the second time.
+    static let dropoutWindow = Instant.Span.seconds(300)
+    static let dropout = Instant.Span.seconds(5)
     /// How long a machine is offline before a standby is promoted.
     static let lost = Instant.Span.seconds(60)
     /// The same during a planned reboot, and before another machine takes over a standby copy.

@@ -4,10 +4,12 @@
 /// - `VolumeController` runs on the leading scheduler. Each of its steps is one transaction:
 ///   `OperationSteps` advances the operations, `CopyUpkeep` sets aside and deletes copies,
 ///   `AutomaticOperations` starts what nobody has to ask for, and `TaskLists` tells the machines.
+/// - `AutomaticPromotion` says whether a standby copy takes over, by the units' `Downtime`.
 /// - `LossUpkeep` records lost data, until `VolumePruning` accepts that.
 ///   `MachineNotes` carries those records over a restore of the store.
 /// - `OneOffUpkeep` deletes the records that `martlet compose run` leaves.
 /// - `VolumeCreation` and `VolumeRemoval` plan the beginning and the end of a volume without units.
+///   `VolumeTrash` has the scripts that delete a project's volumes, and `VolumeExport` chooses a copy to read.
 /// - `VolumeWorker` runs on each machine, and orders its tasks. `StandbyImages` orders its pulls.
 /// - `ProjectShare` says which volumes a project's deployer may have moved, read or replaced.
 /// - `VolumeTargets` says which machines can take a volume.
@@ -55,6 +57,7 @@ package struct VolumeController {
     }
 
     private var timers = ConditionTimers()
+    private var downtimes: [String: Downtime] = [:]
     private var lastStep = Instant.zero
     private var groups: [VolumeGroup] = []
     /// What `groups` was made from.
@@ -78,7 +81,7 @@ package struct VolumeController {
         LossUpkeep(draft: draft).run()
         CopyUpkeep(draft: draft).run()
         OperationSteps(draft: draft).run()
-        AutomaticOperations(draft: draft).run()
+        AutomaticOperations(draft: draft).run(&downtimes)
         generations.run()
         OneOffUpkeep(draft: draft).run()
         TaskLists(draft: draft).write()

@@ -37,6 +37,8 @@ enum Limits {
     static let cleanUp = Instant.Span.seconds(8)
     /// After a thaw, the fence stops a unit whose lock has run out within this time.
     static let thaw = Instant.Span.seconds(3)
+    /// An outage that ends this long after a machine has begun to drop out finds its unit elsewhere.
+    static let limping = Instant.Span.seconds(180)
     static let removalPoll = Instant.Span.seconds(2)
     /// How long the database is down after the faults until the operator looks at the problems.
     static let operatorDelay = Instant.Span.seconds(40)

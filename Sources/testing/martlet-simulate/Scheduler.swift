@@ -25,7 +25,7 @@ struct SchedulerFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Simulate a fault at each step of a volume's move or promotion instead: 'all', 'random', or "
+            "Simulate a fault at each step of a volume's move or promotion instead: 'all', 'random', 'limping', or "
                 + "some of the words in a list such as 'move,installing,restore,target,0'.",
             valueName: "words"))
     var transfer: String?

@@ -43,9 +43,11 @@ final class HandoverFaults {
 
     init(_ world: World, _ options: ClusterSimulation.Options) {
         self.world = world
-        plan = options.transfer?.kind == .random ? nil : options.transfer
+        plan = options.transfer?.kind.isPlanned == true ? options.transfer : nil
         generator = SeededGenerator(seed: options.seed, name: "cluster.handover.\(plan?.step ?? 0)")
-        enabled = HandoverFault.allCases.filter { !options.without.contains("\($0)") }
+        enabled = HandoverFault.allCases.filter {
+            !options.without.contains("\($0)") && options.transfer?.kind != .limping
+        }
     }
 
     /// An order is about to be given.

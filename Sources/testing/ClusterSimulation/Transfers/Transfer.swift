@@ -14,6 +14,11 @@ extension ClusterSimulation {
             case goingBack
             /// All of those again and again, under all faults.
             case random
+            /// The source is cut off again and again, each time for less than a promotion waits.
+            case limping
+
+            /// Whether it has one fault at one step.
+            var isPlanned: Bool { self != .random && self != .limping }
 
             var phases: [VolumePhase] {
                 let all: [VolumePhase] = [
@@ -40,7 +45,7 @@ extension ClusterSimulation {
         package var bug: Bug?
 
         var words: [String] {
-            kind == .random ? ["\(kind)"] : ["\(kind)", "\(phase)", "\(fault)", "\(victim)"]
+            kind.isPlanned ? ["\(kind)", "\(phase)", "\(fault)", "\(victim)"] : ["\(kind)"]
         }
 
         package var description: String {
@@ -49,11 +54,13 @@ extension ClusterSimulation {
 
         /// The combinations that have all of the comma-separated words. A number chooses the step.
         package static func matching(_ text: String) -> [Transfer] {
-            guard text != "\(Kind.random)" else { return [Transfer(kind: .random)] }
+            if let kind = Kind.allCases.first(where: { !$0.isPlanned && text == "\($0)" }) {
+                return [Transfer(kind: kind)]
+            }
             let words = text.split(separator: ",").map(String.init)
             let names = words.filter { $0 != "all" && UInt16($0) == nil }
             let step = words.compactMap { UInt16($0) }.last.map { Int($0) }
-            return Kind.allCases.filter { $0 != .random }.flatMap { combinations(of: $0, at: step) }
+            return Kind.allCases.filter(\.isPlanned).flatMap { combinations(of: $0, at: step) }
                 .filter { names.allSatisfy($0.words.contains) }
         }
 
@@ -73,7 +80,7 @@ extension ClusterSimulation {
         _ options: Options, willRun: (Options) -> Void = { _ in }, then: (Options, Report) -> Void
     ) {
         var options = options
-        let repeats = options.transfer.map { $0.kind != .random && $0.step == nil } ?? false
+        let repeats = options.transfer.map { $0.kind.isPlanned && $0.step == nil } ?? false
         for step in 0... {
             if repeats { options.transfer?.step = step }
             willRun(options)

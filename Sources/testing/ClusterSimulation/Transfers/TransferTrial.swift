@@ -26,6 +26,7 @@ final class TransferTrial {
         let choices =
             switch (plan.kind, plan.fault) {
             case (.random, _): ["20s promote=1h"]
+            case (.limping, _): ["15s promote=5m", "15s promote=90s"]
             case (.automaticPromotion, _), (_, .slowReboot): [automatic]
             case (.promotion, .cut), (.promotion, .suspend): [automatic]
             case (.move, _): ["no", "no", manual, automatic]
@@ -112,6 +113,7 @@ final class TransferTrial {
             let copies = world.store.view.volumeTransfers.copies
             guard request.isOnline, !copies.isEmpty else { return }
             world.database.submit(try? request.promote(from: generator.pick(copies).machine).0)
+        case .limping: limp(source, since: world.now)
         case .promotion, .automaticPromotion, .random: lose(source, promotes: kind == .promotion)
         }
     }
@@ -129,11 +131,29 @@ final class TransferTrial {
         }
     }
 
+    /// The faults end when the unit writes on another machine.
+    private func limp(_ node: Node, since start: Moment) {
+        node.lose(by: .cut)
+        world.after(.seconds(UInt64(generator.draw(35...55)))) { [unowned self] in
+            guard !world.database.writers.contains(where: { $0 !== node }) else {
+                node.comeBack()
+                return world.heal()
+            }
+            guard world.now.since(start) < Limits.limping else {
+                return world.fail("the unit stays on \(node.name), which keeps dropping out")
+            }
+            node.comeBack()
+            world.after(.seconds(UInt64(generator.draw(3...8)))) { [unowned self] in
+                limp(node, since: start)
+            }
+        }
+    }
+
     // MARK: The end
 
     /// What is left to do after the faults; nil if nothing is.
     var divergence: String? {
-        if plan.kind != .random, world.counters.handoverFaults == 0 {
+        if plan.kind.isPlanned, world.counters.handoverFaults == 0 {
             world.fail("the phase '\(plan.phase)' is not reached")
         }
         guard let writer = world.database.writers.first, writer.isGateOpen(Self.unit) else {
