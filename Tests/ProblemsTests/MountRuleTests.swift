@@ -29,6 +29,7 @@ import Wire
         let problem = try #require(cluster.problems.first)
         #expect(problem.sentence.hasPrefix("volume 'app.site' lacks the writes"))
         #expect(problem.cause.contains("'m3' in /var/lib/containers/storage/volumes/\(name)/_data"))
-        #expect(problem.command == "martlet volume remove \(name) --machine m3")
+        #expect(
+            problem.command == "martlet volume export \(name) --machine m3 --output \(name).tar")
     }
 }

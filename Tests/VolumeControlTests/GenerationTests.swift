@@ -205,7 +205,7 @@ struct GenerationTests {
         bench.run()
         bench.submit(try bench.request.promote(from: nil).0)
         bench.run()
-        #expect(bench.problems.contains { $0.hasSuffix("no machine of the cluster has them") })
+        #expect(bench.problems.contains { $0.contains("no machine of the cluster has them") })
     }
 
     @Test func onlyABindingWithoutARecordBeginsAGeneration() throws {

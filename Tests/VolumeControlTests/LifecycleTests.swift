@@ -74,7 +74,13 @@ struct VolumeLifecycleTests {
         bench.apply(.machine("m3", stray))
         #expect(bench.losses == [])
         bench.apply(.problem("diverged/m3/db", ProblemRecord(kind: "volume-diverged")))
-        #expect(bench.losses.map(\.command) == ["martlet volume remove db --machine m3"])
+        #expect(
+            bench.losses.map(\.command) == [
+                "martlet volume export db --machine m3 --copy diverged --output db-m3.tar"
+            ])
+        let export = try VolumeExport(
+            VolumeAddress("db", namespace: nil), machine: "m3", copy: "diverged", in: bench.view)
+        #expect(export.machine == "m3" && export.aside == nil)
         for machine in [nil, "m1"] {
             #expect(throws: RequestError.self) { try remove("db", on: machine) }
         }

@@ -44,7 +44,8 @@ struct LostDataTests {
         bench.apply(.machine("m1", MachineRecord(id: "installed again")))
         bench.run()
         #expect(
-            bench.losses.map { $0.cause.hasSuffix("no machine of the cluster has them") } == [true])
+            bench.losses.map { $0.cause.contains("no machine of the cluster has them") } == [true])
+        #expect(bench.losses.map(\.command) == ["martlet volume prune db"])
         #expect(try history().holdsRetention)
         try prune()
         #expect(try kinds == [] && !history().holdsRetention)
@@ -90,15 +91,27 @@ struct LostDataTests {
         bench.run()
         bench.submit(try bench.request.promote(from: "m2").0)
         bench.run()
-        #expect(bench.losses.map(\.command) == ["martlet volume prune db"])
+        let id = Hex.id(try #require(try history().losses.first).copy)
+        #expect(
+            bench.losses.map(\.command) == [
+                "martlet volume export db --copy \(id) --output db-\(id).tar"
+            ])
         var record = try bench.request.group.records[0]
         record.doubt = "'m3' has not reported"
         bench.apply(.volume(record, isStored: true))
-        #expect(bench.losses.map(\.command) == ["martlet volume list"])
+        #expect(bench.losses.map { $0.command.hasPrefix("martlet volume export ") } == [true])
         #expect(throws: RequestError.self) { try prune() }
         #expect(throws: RequestError.self) {
             try VolumeRemoval(VolumeAddress("db", namespace: nil), on: "m1", in: bench.view)
         }
+    }
+
+    @Test func aLossWithoutACopyIsNotAcceptedAtTheCostOfAnother() throws {
+        bench.run()
+        bench.submit(try bench.request.promote(from: "m2").0)
+        bench.run()
+        bench.put(VolumeLoss(id: 1, kind: .lostWrites, data: try bench.request.single))
+        #expect(kinds.count == 2 && !bench.losses.contains { $0.command.contains("prune") })
     }
 
     @Test func goingBackEndsThatLossAndReportsTheNext() throws {

@@ -2,6 +2,7 @@ import Base
 import Daemon
 import Foundation
 import Testing
+import Wire
 
 @testable import VolumeFiles
 
@@ -41,6 +42,22 @@ import Testing
         #expect(
             try volume.sh("diff -r db copy/data; stat -c %h copy/data/g; stat -c %b copy/data/hole")
                 == "2 0")
+    }
+
+    @Test func aCopyThatWasSetAsideIsExportedUnlessItChanges() throws {
+        let volume = try TestVolume("echo old >f")
+        let copy = try volume.copy(1)
+        try volume.sh("echo new >db/f")
+        var task = try volume.store(copy: 9, other: 1).task
+        task.protects = true
+        let writer = ArchiveWriter(store: try CopyStore(task, root: volume.root))
+        var archive: [UInt8] = []
+        try writer.writeCopy { archive += $0 }
+        #expect(try unpack(archive, in: volume) == "none" && volume.sh("cat copy/data/f") == "old")
+        let changed = failure { try writer.writeCopy { _ in try volume.sh("echo >>\(copy)/f") } }
+        #expect(changed.contains("has changed"))
+        try volume.store(copy: 1).discard()
+        #expect(failure { try writer.writeCopy { _ in } }.contains("no longer there"))
     }
 
     /// Each page of the table has a run of zeros, as PostgreSQL's do.

@@ -136,7 +136,8 @@ struct DeployerCommands {
     /// The words after the volume's name. `yes` is nil for a command that never asks.
     private func words(of verb: any Verb) -> (words: [String?], yes: Bool?)? {
         switch verb {
-        case is VolumeExportVerb, is VolumeCancelVerb, is VolumeBackupVerb: ([], nil)
+        case let verb as VolumeExportVerb: ([option("copy", verb.copy)], nil)
+        case is VolumeCancelVerb, is VolumeBackupVerb: ([], nil)
         case let verb as VolumeImportVerb:
             ([option("owner", verb.owner), flag("trust", verb.trust)], true)
         case let verb as VolumeMoveVerb:

@@ -2,7 +2,7 @@ internal import Base
 internal import ClusterModel
 internal import UnitFiles
 internal import Volumes
-internal import Wire
+package import Wire
 
 extension Problem.Kind {
     /// It is about the past, and lasts until an operator ends it.
@@ -12,7 +12,7 @@ extension Problem.Kind {
 }
 
 /// The findings about data that a current copy lacks. They are warnings: the applications work, and
-/// no rollout or drain would end them by waiting.
+/// no rollout or drain would end them by waiting. Their commands delete no copy.
 extension ClusterView {
     var lossFindings: [Finding] {
         let open = volumeTransfers.losses.filter { !$0.accepted }
@@ -37,13 +37,15 @@ extension ClusterView {
         guard loss.kind == .beganAgain else {
             let cause =
                 "lacks \(loss.missingData), because its copy on '\(loss.successor)' was promoted; "
-                + (copy.map { "those writes are \(place(of: $0, data)) until pruning deletes them" }
-                    ?? whereabouts(of: loss))
-            return warning(id, .writesLost, data.name, cause, run: deleting(data, by: prune))
+                + (copy.map { "those writes are \(place(of: $0, data)). \($0.advice)" }
+                    ?? "\(whereabouts(of: loss)); '\(prune)' accepts the loss")
+            let command = copy?.saving(data, machines) ?? accepting(data)
+            return warning(id, .writesLost, data.name, cause, run: command)
         }
         let (source, command) = remedy(forEmptied: data, copy)
         let cause =
             "began again: it lost \(loss.missingData); \(source); '\(prune)' accepts the loss"
+            + (copy == nil ? "" : ", and deletes that copy")
         return warning(id, .volumeBeganAgain, data.name, cause, run: command)
     }
 
@@ -62,13 +64,13 @@ extension ClusterView {
             return (
                 "its copy from \(copy.date) is \(place(of: copy, data))",
                 copy != offered
-                    ? "martlet volume list"
+                    ? copy.saving(data, machines)
                     : data.command("promote") + " --from \(copy.machine.shellWord)"
             )
         }
         return volumeTransfers.backup(of: data)?.time ?? 0 > 0
             ? ("its backups are kept", data.command("restore"))
-            : ("it has no known copy and no backup", data.command("prune"))
+            : ("it has no known copy and no backup", accepting(data))
     }
 
     private func finding(_ copy: VolumeCopy) -> Finding {
@@ -76,17 +78,21 @@ extension ClusterView {
         return warning(
             "diverged/\(copy.machine)/\(data.name)/\(Hex.id(copy.id))", .volumeDiverged, data.name,
             "has a diverged copy from \(copy.date), which may have writes that the current one lacks; "
-                + "it is \(place(of: copy, data))",
-            run: deleting(data, by: data.command("prune") + " --machine \(copy.machine.shellWord)"))
+                + "it is \(place(of: copy, data)). \(copy.advice)",
+            run: copy.saving(data, machines))
     }
 
-    /// A copy may be the best that is left while the current one is lost or in doubt.
-    private func deleting(_ data: VolumeSet, by command: String) -> String {
-        let isSafe = (volumes ?? []).filter { !$0.abandoned && data.contains($0) }.allSatisfy {
-            $0.doubt.isEmpty && machines.has($0.machine, id: $0.machineID)
-                && !$0.hasVanished(machines)
+    /// Pruning also deletes the copies of the volume's other losses, and lets its backups expire.
+    private func accepting(_ data: VolumeSet) -> String {
+        let hasCopies = volumeTransfers.copies.contains {
+            [.diverged, .previous].contains($0.role) && $0.contents.overlaps(data)
         }
-        return isSafe ? command : "martlet volume list"
+        let needsBackups =
+            volumeTransfers.backup(of: data)?.time ?? 0 > 0
+            && volumeTransfers.losses(of: data).contains { !$0.accepted && $0.kind == .beganAgain }
+        let isInDoubt = (volumes ?? []).contains { data.contains($0) && !$0.doubt.isEmpty }
+        return hasCopies || needsBackups || isInDoubt
+            ? "martlet volume list" : data.command("prune")
     }
 
     private func place(of copy: VolumeCopy, _ data: VolumeSet) -> String {
@@ -109,12 +115,14 @@ extension ClusterView {
                     !isExpected(volume, on: machine)
                 else { return nil }
                 let name = volume.fullName(in: current.namespace)
-                let removal =
-                    "martlet volume remove \(name.shellWord) --machine \(machine.shellWord)"
+                let choice = "\(name.shellWord) --machine \(machine.shellWord)"
+                let file = "\(volume.name)-\(machine).tar".replacing("/", with: "-")
                 return warning(
                     "diverged/\(machine)/\(name)", .volumeDiverged, name,
-                    "is recorded on '\(current.machine)', and '\(machine)' has other data under that name",
-                    run: deleting(current.data, by: removal),
+                    "is recorded on '\(current.machine)', and '\(machine)' has other data under that name. "
+                        + "Once you have what you need of it, 'martlet volume remove \(choice)' deletes it",
+                    run:
+                        "martlet volume export \(choice) --copy diverged --output \(file.shellWord)",
                     after: Limits.standbySlack)
             }
         }
@@ -166,4 +174,24 @@ extension VolumeSet {
 
 extension VolumeCopy {
     fileprivate var date: String { UTC.text(seconds: time / 1_000_000_000) }
+
+    /// The command that writes the first volume of `data`, as this copy has it, to a file.
+    package func exportCommand(for data: VolumeSet) -> String {
+        let volume = data.outermostVolumes.first ?? VolumeName()
+        let name = volume.volume.fullName(in: data.namespace)
+        return "martlet volume export \(name.shellWord) --copy \(Hex.id(id)) "
+            + "--output \(volume.fileName)-\(Hex.id(id)).tar"
+    }
+
+    /// Nothing can be read while its machine is away.
+    fileprivate func saving(_ data: VolumeSet, _ machines: [String: MachineRecord]) -> String {
+        machines.has(machine, id: machineID) ? exportCommand(for: data) : "martlet volume list"
+    }
+
+    /// A sentence on how its warning ends.
+    fileprivate var advice: String {
+        let count = contents.outermostVolumes.count
+        return "Once you have what you need of \(count > 1 ? "its \(count) volumes" : "it"), "
+            + "'\(contents.command("prune")) --machine \(machine.shellWord)' deletes what is set aside there"
+    }
 }

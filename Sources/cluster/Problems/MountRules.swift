@@ -23,11 +23,16 @@ extension ClusterView {
             case .edits: "edits that came with its unit, because they conflict with its own files"
             }
         let path = "\(VolumeName(name: usage.name).home(below: "/var/lib"))/\(usage.name)/_data"
+        let name = UnitVolume(.podman, usage.name).fullName(in: namespace)
+        let place = "--machine \(machine.shellWord)"
         return Problem(
             "diverged/\(machine)/\(usage.name)", .volumeDiverged, .warning,
             .init(.volume, UnitVolume(.podman, files.volume).fullName(in: namespace)),
-            "lacks \(missing); they are on '\(machine)' in \(path). Take what you need from there first",
-            run: "martlet volume remove \(usage.name.shellWord) --machine \(machine.shellWord)")
+            "lacks \(missing); they are on '\(machine)' in \(path). Once you have what you need "
+                + "of them, 'martlet volume remove \(usage.name.shellWord) \(place)' deletes them",
+            run:
+                "martlet volume export \(name.shellWord) \(place) --output \((usage.name + ".tar").shellWord)"
+        )
     }
 
     /// The units that an earlier release has deployed have no latent volumes.

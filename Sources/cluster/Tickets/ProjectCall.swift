@@ -27,7 +27,7 @@ package struct ProjectCall: Equatable, Sendable {
         "ingress list": Form(0...0), "service list": Form(0...0), "service show": Form(1...1),
         "service check": Form(1...1), "trace": Form(1...1, "--from="),
         "compose down": Form(0...0, "--volumes", "--yes"), "mounts": Form(3...3),
-        "volume export": Form(1...1, "--machine="),
+        "volume export": Form(1...1, "--machine=", "--copy="),
         "volume import": Form(1...1, "--machine=", "--owner=", "--yes"),
         "volume move": Form(2...2, "--machine=", "--rate=", "--no-block"),
         "volume promote": Form(1...1, "--machine=", "--from=", "--yes", "--no-block"),

@@ -1,5 +1,6 @@
 package import ClusterModel
 package import Placement
+internal import Problems
 internal import Records
 internal import UnitFiles
 package import Volumes
@@ -50,7 +51,7 @@ package struct MachineVolumes {
         }
         return copy.map {
             "it keeps a diverged copy of '\($0.contents.name)', which may have writes that no other has. "
-                + "Run 'martlet volume prune \($0.contents.name) --machine \(machine)' first"
+                + "Save it with '\($0.exportCommand(for: $0.contents))', and then prune it"
         }
     }
 
@@ -60,7 +61,8 @@ package struct MachineVolumes {
             operation.automatic && operation.phase == .failed
                 && (operation.kind == .move
                     ? operation.source == machine
-                    : standbys.contains { $0.contents.isRelated(to: operation.contents) })
+                    : operation.kind == .replicate
+                        && standbys.contains { $0.contents.isRelated(to: operation.contents) })
         }
     }
 

@@ -179,7 +179,7 @@ package struct VolumeRequest {
             throw refusal(
                 "promote",
                 "'\(machine)' has a standby copy, and another in the volume's place. For the latter, run "
-                    + "'martlet volume abandon \(single.name) --use \(machine)'; for the standby copy, delete the other first"
+                    + "'martlet volume abandon \(single.name) --use \(machine)'; for the standby copy, export and remove the other first"
             )
         }
         let isIntact = group.exists(view.machines) && group.vanished(view.machines).isEmpty

@@ -1,6 +1,8 @@
+internal import Base
 internal import Daemon
 internal import ImageFormat
 internal import ReleaseBundle
+internal import Wire
 
 /// What Martlet's archives are: POSIX tar, and after its end a block with its SHA-256, which tar ignores.
 enum TarFormat {
@@ -21,16 +23,22 @@ enum TarFormat {
 struct ArchiveWriter {
     let store: CopyStore
 
-    func write(to output: FileDescriptor, acknowledgements: FileDescriptor) throws {
-        for place in store.places { try place.checkLocal() }
+    typealias Send = ([UInt8]) throws -> Void
+
+    /// Writes frames, and keeps only a few ahead of their acknowledgements.
+    static func sender(_ output: FileDescriptor, _ acknowledgements: FileDescriptor) -> Send {
         var sent = 0
-        let send = { (frame: [UInt8]) in
+        return { frame in
             sent += 1
             guard try sent <= Limits.window || !acknowledgements.read(limit: 1).isEmpty else {
                 throw VolumeFailure("the connection was lost")
             }
             try Frames.write(frame, to: output)
         }
+    }
+
+    func write(_ send: Send) throws {
+        for place in store.places { try place.checkLocal() }
         try store.withScratch { paths in
             let copies = paths.map(IncomingCopy.init)
             let sender = Sender(store) { index, rsync in
@@ -43,6 +51,37 @@ struct ArchiveWriter {
                 try send([])
             }
         }
+    }
+
+    /// Writes the task's `baseCopy` of one volume. One that the task `protects` is read where it is,
+    /// which needs no space. The files of any other are soon reused for the next standby copy.
+    func writeCopy(_ send: Send) throws {
+        let copy = store.places[0].copy(Hex.id(store.task.baseCopy))
+        guard try !Paths.exists(copy + "/absent") else { return try send([]) }
+        let scan = {
+            guard try Paths.exists(copy + "/data") else {
+                throw VolumeFailure("the copy is no longer there. See 'martlet volume list'")
+            }
+            return try TreeScan(copy + "/data", syncs: false)
+        }
+        if store.task.protects {
+            let version = try scan().version
+            try ArchiveWriter.pack(copy + "/data", send)
+            guard try scan().version == version else {
+                throw VolumeFailure("the copy has changed while it was read. Try again")
+            }
+        } else {
+            try store.withScratch { paths in
+                let scratch = IncomingCopy(paths[0])
+                try store.locked {
+                    let digest = try scan().digest
+                    try scratch.catchUp(with: copy)
+                    try scratch.verify(digest)
+                }
+                try ArchiveWriter.pack(scratch.data, send)
+            }
+        }
+        try send([])
     }
 
     /// tar puts its process ID into the header of each sparse file. In a new namespace that is always 1.

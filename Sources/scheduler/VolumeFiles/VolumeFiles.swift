@@ -17,6 +17,7 @@
 /// Invariants:
 /// - Only such edits are written into a volume in its place. Otherwise it is replaced whole, by renaming.
 /// - A copy gets its ID only when it is complete, verified and on the disk.
+/// - A volume or a copy is renamed before its files are deleted, so it is whole or gone.
 /// - Every operation can be repeated after a crash.
 /// - Frozen units are thawed in time, whatever happens to this process or to systemd.
 ///
@@ -34,6 +35,8 @@ package enum VolumeHelper {
         case connect, receive
         /// The archives are sequences of frames; see `Frames`.
         case export
+        /// The same for the task's `baseCopy`. A release without this verb would export the current one.
+        case exportCopy = "export-copy"
         case stage
         case stageTrusted = "stage-trusted"
         /// The task has cgroups in place of its units.
@@ -79,7 +82,9 @@ package enum VolumeHelper {
         case .freeze: try Freeze.hold(groups, for: .milliseconds(UInt64(task.maxPauseMs)), output)
         case .thaw: for group in groups { group.thaw() }
         case .receive: try Receiver(store: store).serve(input, output)
-        case .export: try ArchiveWriter(store: store).write(to: output, acknowledgements: input)
+        case .export: try ArchiveWriter(store: store).write(ArchiveWriter.sender(output, input))
+        case .exportCopy:
+            try ArchiveWriter(store: store).writeCopy(ArchiveWriter.sender(output, input))
         case .stage, .stageTrusted:
             try ArchiveReader(store: store, isTrusted: verb != .stage).read(input)
         case .census:

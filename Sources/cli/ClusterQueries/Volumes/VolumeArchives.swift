@@ -22,14 +22,16 @@ extension VolumeClient {
     }
 
     /// `receive` gets no bytes at the end of each archive. That of a volume that does not exist is empty.
+    /// With `aside`, it reads that copy of the one volume.
     package func export(
-        _ data: VolumeSet, from machine: String, pause: Instant.Span,
+        _ data: VolumeSet, from machine: String, pause: Instant.Span, aside: VolumeCopy? = nil,
         receive: ([UInt8]) throws(CommandError) -> Void
     ) throws(CommandError) {
         let task = VolumeTask(
-            data: data, copy: Loop.seed(),
-            maxPauseMs: UInt32(clamping: pause.nanoseconds / 1_000_000))
-        let call = try start(.export, task, on: machine)
+            data: data, copy: Loop.seed(), baseCopy: aside?.id ?? 0,
+            maxPauseMs: UInt32(clamping: pause.nanoseconds / 1_000_000),
+            protects: aside?.role == .diverged)
+        let call = try start(aside == nil ? .export : .exportCopy, task, on: machine)
         var (decoder, ended) = (Frames(), 0)
         while case let bytes = try call.read(), !bytes.isEmpty {
             guard let frames = decoder.add(bytes) else {

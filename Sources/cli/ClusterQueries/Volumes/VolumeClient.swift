@@ -44,7 +44,7 @@ package struct VolumeClient {
             in: scope)
         (self.session, view) = (session, try session.read(reader, "read the volumes").view)
         guard let share = ProjectScope(session).map({ ProjectShare($0.project) }) else { return }
-        let mayBeNew = ["import", "remove"].contains(session.verbName)
+        let mayBeNew = ["export", "import", "remove"].contains(session.verbName)
         try CommandError.mapping(share.check(name, in: view, mayBeNew: mayBeNew))
     }
 

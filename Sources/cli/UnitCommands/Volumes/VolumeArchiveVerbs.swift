@@ -13,6 +13,9 @@ package struct VolumeExportVerb: Verb {
             "Save a volume while its database runs",
             "martlet volume export pgdata --output pgdata.tar"),
         Example("Write the archive to standard output", "martlet volume export pgdata"),
+        Example(
+            "Save the writes that a promotion has left behind",
+            "martlet volume export pgdata --copy diverged --output old.tar"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -20,11 +23,17 @@ package struct VolumeExportVerb: Verb {
             more: """
                 The archive has the volume as a power cut could have left it. Its machine first makes \
                 a temporary copy, which needs the space, and freezes the units for the end of that. \
+                It reads the current copy, unless --copy names another, or --machine has only another. \
                 Needs the permission for 'martlet machine shell', or the role of the volume's project.
                 """)
     }
 
     @OptionGroup package var volume: VolumeChoice
+    @Option(
+        help: ArgumentHelp(
+            "The copy to read: its state in 'martlet volume list', such as 'diverged' or 'standby', "
+                + "or the ID that 'martlet health' gives.", valueName: "state|id"))
+    package var copy: String?
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp("The file to write. Default: standard output.", valueName: "file"))
@@ -36,18 +45,20 @@ package struct VolumeExportVerb: Verb {
     package func perform(_ session: CommandContext) throws(CommandError) {
         let archive = try ArchiveOutput(output, session)
         let client = try VolumeClient(session, for: volume.name)
-        let request = try client.request(volume.name, on: volume.machine)
-        try CommandError.mapping(request.checkOnline("export"))
+        let address = VolumeAddress(volume.name, namespace: session.namespace)
+        let export = try CommandError.mapping(
+            VolumeExport(address, machine: volume.machine, copy: copy, in: client.view))
         try archive.write("exporting") { add throws(CommandError) in
-            let group = request.group
             var exists = false
-            try client.export(request.single, from: group.machine, pause: group.exportPause) {
-                bytes throws(CommandError) in
+            try client.export(
+                export.data, from: export.machine, pause: export.pause, aside: export.aside
+            ) { bytes throws(CommandError) in
                 exists = exists || !bytes.isEmpty
                 try add(bytes)
             }
             guard exists else {
-                throw .failed("'\(volume.name)' does not exist on '\(group.machine)' yet".printable)
+                throw .failed(
+                    "'\(volume.name)' does not exist on '\(export.machine)' yet".printable)
             }
         }
     }
