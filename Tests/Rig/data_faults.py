@@ -73,7 +73,7 @@ def cut_off_database():
     assert home(VOLUME) == new and node(old, "systemctl", "is-active", DATABASE, check=False).returncode != 0
     (loss,) = [row for row in query("health")["problems"] if row["kind"] == "writes-lost"]
     assert any(path in loss["cause"] for path in kept_copies(old, VOLUME)), loss
-    martlet(*loss["command"].split()[1:], "--yes")
+    martlet("volume", "prune", loss["subject"], "--yes")
     assert "writes-lost" not in problem_kinds()
 
 

@@ -26,6 +26,7 @@ from network_checks import (
 )
 from nodes import throughout
 from releases import FOLDER, martlet, problem_kinds, query, sh
+from volume_copies import follow_export
 from web_traffic import conditions
 
 POD = f"""\
@@ -270,7 +271,9 @@ def test_files_roll_out_with_their_container():
     assert inside("cat /srv/index.html /edit/index.html") == "twoonechanged\n"
     (conflict,) = until("the edit is reported", conflicts)
     assert sh("n2", f"cat {conflict['cause'].split(' in ')[1].split('. ')[0]}/index.html") == "two"
-    martlet(*conflict["command"].split()[1:], "--yes")
+    with follow_export(conflict) as tar:
+        assert tar.extractfile("./index.html").read().strip() == b"two"
+    martlet(*conflict["cause"].split("'")[-2].split()[1:], "--yes")
     assert not conflicts()
     inside("printf two >/edit/index.html")
     martlet("unit", "revert", "carrier")

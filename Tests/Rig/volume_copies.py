@@ -37,7 +37,15 @@ def prune_diverged():
     """Ends the warnings about the copies that a restore has replaced."""
     for problem in until("it answers", lambda: query("health"))["problems"]:
         if problem["kind"] == "volume-diverged":
-            martlet(*problem["command"].split()[1:], "--yes", code=None)
+            martlet(*problem["cause"].split("'")[-2].split()[1:], "--yes", code=None)
+
+
+def follow_export(problem):
+    """Runs the command of a problem about lost data, and opens the archive that it writes."""
+    *words, file = problem["command"].split()[1:]
+    assert words[:2] == ["volume", "export"] and words[-1] == "--output", problem
+    martlet(*words, FOLDER / file)
+    return tarfile.open(FOLDER / file)
 
 
 def kept_copies(machine, name):

@@ -4,6 +4,7 @@ n1 is the member, and n2 and n3 are workers. The tests run in order.
 """
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -16,7 +17,7 @@ from dashboard_pages import browser, serve
 from image_nodes import main, needs, node, reboot, rig, slow, until
 from nodes import rig_folder
 from releases import FOLDER, martlet, query, sh
-from volume_copies import VOLUMES, home, kept_copies, next_standby, open_backup, rows, states
+from volume_copies import VOLUMES, follow_export, home, kept_copies, next_standby, open_backup, rows, states
 
 DATA = f"{VOLUMES}/notes/_data"
 STANDBY_IMAGES = "/var/lib/martlet/scheduler/.standby-images"
@@ -139,6 +140,36 @@ def test_an_external_volume_is_made_filled_emptied_and_removed():
     assert rows("kept") == rows("spare") == [] and sh("n3", "podman volume ls --quiet") == ""
 
 
+@slow
+def test_a_power_cut_during_a_removal_leaves_no_half_of_a_volume():
+    script = "trap exit TERM; touch /data/$(ls /data | wc -l); sleep 999 & wait"
+    service = {"image": PROBE, "command": ["sh", "-c", script], "volumes": ["data:/data"]}
+    file = save("half.yaml", json.dumps({"name": "half", "services": {"app": service}, "volumes": {"data": {}}}))
+    data, trash = f"{VOLUMES}/half_data/_data", f"ls -d {VOLUMES}/.martlet-deleted.* 2>/dev/null || :"
+    martlet("machine", "cordon", "n1", "n2")
+    martlet("compose", "up", "-f", file)
+    # The deletion of the files waits for this lock.
+    sh("n3", f"touch {data}/old; systemd-run flock /run/martlet-deleted-volumes.lock sleep 999")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(martlet, "compose", "down", "-p", "half", "--volumes", "--yes", code=None)
+        until("the volume is gone", lambda: sh("n3", trash) and not rows("half_data"))
+        # This one is as a power cut leaves it before podman has heard of the deletion.
+        sh("n3", f"podman volume create late; cd {VOLUMES}; mv late .martlet-deleted.0.late; sync")
+        rig("crash", "n3")
+        rig("start", "n3")
+    until("the files are deleted", lambda: not sh("n3", trash))
+    assert sh("n3", "podman volume ls --quiet") == ""
+    martlet("compose", "up", "-f", file)
+    assert until("it has started", lambda: sh("n3", f"ls {data}")) == "0"
+    assert not [kind for kind in problems() if kind.startswith("volume")]
+    sh("n3", f"podman create --name reader --volume half_data:/data {PROBE} true")
+    assert "is being used" in martlet("compose", "down", "-p", "half", "--volumes", "--yes", code=1).stderr
+    assert sh("n3", f"podman rm reader >/dev/null; ls {data}") == "0"
+    martlet("compose", "down", "-p", "half", "--volumes", "--yes")
+    assert sh("n3", f"{trash}; podman volume ls --quiet") == ""
+    martlet("machine", "uncordon", "n1", "n2")
+
+
 def test_a_target_without_space_leaves_the_unit_running():
     process = sh("n2", "systemctl show -p MainPID notes")
     with small_disk("n3"):
@@ -209,7 +240,8 @@ def test_an_export_is_imported_and_a_bad_archive_is_not():
     assert states("notes") == [("n3", "current")]
     martlet("volume", "import", "notes", archive, "--yes", "--trust")
     assert listing("n3") == FILES and states("notes") == [("n3", "current"), ("n3", "diverged")]
-    assert "volume-diverged" in problems()
+    with follow_export(problems()["volume-diverged"]) as tar:
+        assert "./files/owned" in tar.getnames() and "./files/big" not in tar.getnames()
     martlet("volume", "prune", "notes", "--yes")
     until("nothing else is left", lambda: not sh("n3", f"ls {VOLUMES}/.martlet-copies/notes"))
 
@@ -252,6 +284,9 @@ def test_a_standby_in_another_zone_is_consistent_and_misses_no_write():
     difference = lines("n2", copy) - lines("n2", copy.replace("/notes/", "/notes-index/"))
     assert sh("n2", f"cat {copy}/files/linked") == "z"
     assert difference in (0, 1)
+    martlet("volume", "export", "notes", "--machine", "n2", "-o", FOLDER / "standby.tar")
+    with tarfile.open(FOLDER / "standby.tar") as tar:
+        assert tar.extractfile("./files/owned").read() == b"z\n"
 
 
 @needs(test_a_standby_in_another_zone_is_consistent_and_misses_no_write)
@@ -313,6 +348,9 @@ def test_a_promotion_asks_and_the_old_copy_is_set_aside():
     until("its copy is set aside", lambda: kept_copies("n3", "notes") and not sh("n3", "podman volume ls --quiet"))
     assert lines("n3", kept_copies("n3", "notes")[0]) == last and ("n3", "diverged") in states("notes")
     assert kept_copies("n3", "notes")[0] in problems()["writes-lost"]["cause"]
+    until("the leader knows", lambda: "will be set aside" not in problems()["writes-lost"]["cause"])
+    with follow_export(problems()["writes-lost"]) as tar:
+        assert tar.getmember("./log").size == last
     assert "'notes' began again" not in martlet("health", code=None).stdout
 
 
@@ -328,6 +366,30 @@ def test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted():
     rig("heal", "n2")
     until("its copy is set aside", lambda: not sh("n2", "podman volume ls --quiet"))
     assert lines("n2", kept_copies("n2", "notes")[0]) == last
+
+
+@slow
+@needs(test_a_machine_that_is_cut_off_stops_before_its_standby_is_promoted)
+def test_a_standby_takes_over_from_a_machine_that_keeps_dropping_out():
+    def is_offline():
+        return not rows("notes", "current")[0]["online"]
+
+    martlet("machine", "cordon", "n1")
+    if home("notes") == "n1":
+        martlet("volume", "move", "notes", "n3")
+    martlet("machine", "uncordon", "n1")
+    source, standby = home("notes"), next_standby("notes", after=time.time())["machine"]
+    for _ in range(3):
+        rig("cut", source)
+        until("it is offline", is_offline)
+        end = time.monotonic() + 35
+        until("this outage is over", lambda end=end: time.monotonic() > end or home("notes") == standby)
+        rig("heal", source)
+        if home("notes") == standby:
+            break
+        until("it is back", lambda: not is_offline())
+    assert home("notes") == standby
+    until("the unit runs there", lambda: is_active(standby, "notes"))
 
 
 @slow
