@@ -30,6 +30,7 @@ struct PromotionTests {
         #expect(bench.home == "m1")
         dropOut(for: offline)
         #expect(bench.home == "m2")
+        #expect(bench.view.volumeTransfers.operations.count { $0.kind == .promote } == 1)
     }
 
     @Test func outagesThatAreFarApartDoNot() {

@@ -125,7 +125,8 @@ struct AutomaticOperations {
             return
         }
         let absence = draft.duration(of: "offline \(group.machine)")
-        guard
+        // The group is as it was before this step, in which it may have left that machine.
+        guard !group.records.contains(where: { draft.hasWritten($0.key) }),
             draft.transfers.operations(on: group.data).allSatisfy({ $0.isOver || $0.awaitsSource })
         else { return }
         let refusal = failure?.target.isEmpty == true ? failure : nil
