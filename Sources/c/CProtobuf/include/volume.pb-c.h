@@ -488,7 +488,8 @@ struct  Martlet__Volume__VolumeCensus
    */
   protobuf_c_boolean has_data;
   /*
-   * The hashes of the files' paths, in hex; empty if there are many.
+   * The hashes of the files' paths, in hex; none if there are many. Then some "HASH@SECONDS":
+   * a file of that path which was put back has been changed at this time or later.
    */
   size_t n_files;
   char **files;
@@ -530,7 +531,7 @@ struct  Martlet__Volume__VolumeTask
   size_t n_keep;
   char **keep;
   /*
-   * For RECEIVE, the ID of the standby copy to start from.
+   * For RECEIVE, the ID of the standby copy to start from. For an export, that of the copy to read.
    */
   uint64_t base_copy;
   /*
@@ -548,7 +549,7 @@ struct  Martlet__Volume__VolumeTask
   size_t n_images;
   Martlet__Volume__VolumeImage **images;
   /*
-   * For RETIRE, only a DISCARD of this very copy deletes it.
+   * For RETIRE, only a DISCARD of this very copy deletes it. For an export, the copy's files are not reused.
    */
   protobuf_c_boolean protects;
   /*

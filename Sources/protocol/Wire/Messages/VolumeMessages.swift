@@ -1014,7 +1014,8 @@ package struct VolumeCensus: WireMessage {
     package var newestBirth: UInt64
     /// Some file has had content.
     package var hasData: Bool
-    /// The hashes of the files' paths, in hex; empty if there are many.
+    /// The hashes of the files' paths, in hex; none if there are many. Then some "HASH@SECONDS":
+    /// a file of that path which was put back has been changed at this time or later.
     package var files: [String]
     package var freshStart: VolumeFreshStart?
 
@@ -1123,7 +1124,8 @@ package struct VolumeTask: WireMessage {
     package var copy: UInt64
     /// The IDs of these volumes' recorded copies on the machine. Others may be reused or deleted.
     package var keep: [String]
-    /// For RECEIVE, the ID of the standby copy to start from.
+    /// For RECEIVE, the ID of the standby copy to start from. For an export, that of the copy to
+    /// read.
     package var baseCopy: UInt64
     /// The machine that gets the volumes, the address of its scheduler, and its RECEIVE task.
     package var peer: String
@@ -1134,7 +1136,8 @@ package struct VolumeTask: WireMessage {
     package var maxPauseMs: UInt32
     /// To pull before the units stop.
     package var images: [VolumeImage]
-    /// For RETIRE, only a DISCARD of this very copy deletes it.
+    /// For RETIRE, only a DISCARD of this very copy deletes it. For an export, the copy's files are
+    /// not reused.
     package var protects: Bool
     /// For RETIRE, the copy is no longer wanted. Deleting it needs no free space.
     package var deletes: Bool
