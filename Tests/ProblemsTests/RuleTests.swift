@@ -32,6 +32,12 @@ private let unitCases = [
     Case(
         "an earlier release ignores confinements", "warning confinement-ignored unconfined/blog"
     ) { $0.view.confinements["blog"] = Confinement() },
+    Case("two projects with one public port", "warning port-shared port/shop/blog") {
+        for (unit, machine) in [("blog:mq.service", "m1"), ("shop:mq.service", "m2")] {
+            $0.submit(unit, "[Service]\nExecStart=/bin/mq\n[X-Martlet]\nPublic=1883\n")
+            $0.run(unit, on: machine)
+        }
+    },
     Case("a failed unit", "error unit-failed unit/web@1.service") {
         $0.run(web, on: "m1") { $0.active = "failed" }
     },

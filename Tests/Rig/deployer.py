@@ -28,6 +28,7 @@ def setup():
     martlet("user", "grant-role", "blog", "blog")
     for name in ("blog", "store"):
         web = {"command": SERVE, "volumes": ["files:/files"], "x-martlet": {"domains": [f"{name}.test"]}}
+        web["ports"] = ["8097:80"] if name == "store" else []
         create(name, {"web": web | {"deploy": {"update_config": {"monitor": "1s"}}}}, volumes={"files": None})
     compose(STORE, "up", "--no-block")
     compose(BLOG, "up", *USER)
@@ -72,6 +73,17 @@ def test_it_cannot_take_a_domain():
     assert "'store.test' belongs to" in refusal and "No service was changed" in refusal, refusal
     shown = compose(BLOG, "ps", *USER).stdout
     assert "was refused" in shown and "https://blog.test/" in shown, shown
+
+
+def test_nobody_takes_a_public_port():
+    """Root is refused by its own command, and the role, which cannot read the owner, by the leader."""
+    text = (BLOG / "compose.yaml").read_text()
+    (BLOG / "compose.yaml").write_text(text.replace('"ports": []', '"ports": ["8097:80"]'))
+    early, late = (compose(BLOG, "up", *user, code=1).stderr for user in ((), USER))
+    (BLOG / "compose.yaml").write_text(text)
+    owner = "service 'web' cannot have the port 8097/tcp: it belongs to service 'web' of project 'store'"
+    assert owner in early and "cannot deploy" not in early, early
+    assert owner in late and "No service was changed" in late, late
 
 
 def test_it_manages_only_its_volumes():

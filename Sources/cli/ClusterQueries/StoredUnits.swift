@@ -1,7 +1,8 @@
 internal import ClusterModel
+internal import ClusterOperations
 package import CommandBase
 package import Plans
-internal import Wire
+package import Wire
 
 extension CommandContext {
     package func storedUnits(ofAllNamespaces: Bool = false) throws(CommandError) -> [String:
@@ -18,9 +19,16 @@ extension CommandContext {
         return known
     }
 
-    /// A user who is limited to one namespace cannot read the others.
-    package func checkPorts(in changes: [UnitChange], isQuiet: Bool = false) throws(CommandError) {
+    /// A user who is limited to one namespace cannot read the others, so the leader checks a
+    /// deployment again. `services` are those of the deployment.
+    package func checkPorts(
+        in changes: [UnitChange], of services: [ProjectService] = [], isQuiet: Bool = false
+    ) throws(CommandError) {
         try ProjectConfinement.check(changes, self)
+        let taken = UnitChange.publicPortRefusal(in: changes, services: services) { kinds in
+            (try? self.read(ClusterReader([], optional: kinds)).view) ?? ClusterView()
+        }
+        if let taken { throw .failed(taken.printable) }
         let stored = {
             (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
         }

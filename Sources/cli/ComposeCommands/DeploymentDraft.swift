@@ -147,7 +147,7 @@ struct DeploymentDraft {
         }
         // Notices wait for the images, on which some of them depend.
         if images != nil { show(conversion.notices(about: isForRun ? [] : plan.changedServices)) }
-        try session.checkPorts(in: plan.unitChanges, isQuiet: isQuiet)
+        try session.checkPorts(in: plan.unitChanges, of: plan.record.services, isQuiet: isQuiet)
         return plan
     }
 

@@ -80,26 +80,35 @@ struct ClusterClaims: Sendable {
 }
 
 extension ProjectRecord {
-    /// Its domains have been granted then.
-    fileprivate var hasWrittenUnits: Bool { services.contains { $0.step != .notApplied } }
+    /// Its domains and ports have been granted then.
+    var hasWrittenUnits: Bool { services.contains { $0.step != .notApplied } }
 }
 
 extension ClusterView {
-    /// Why a deployment that has written no unit yet cannot have its domains, by project. Of two that
-    /// want one host, the one that was stored first gets it, so every leader decides alike.
-    package func domainRefusals() -> [String: String] {
+    /// Why a deployment that has written no unit yet cannot have its domains or its public ports, by
+    /// project. Of two that want the same, the one that was stored first gets it, so every leader
+    /// decides alike.
+    package func claimRefusals() -> [String: String] {
         let waiting = projects.filter { $1.phase == .deploying && !$1.hasWrittenUnits }.keys
             .sorted { (projectRevisions[$0] ?? 0, $0) < (projectRevisions[$1] ?? 0, $1) }
-            .map { (project: $0, claims: wantedClaims(ofProject: $0)) }
-            .filter { !$0.claims.isEmpty }
+            .map { project in
+                let ports = PortOwners.ports(of: files(ofProject: project, \.wanted), self)
+                return (project: project, claims: wantedClaims(ofProject: project), ports: ports)
+            }
+            .filter { !$0.claims.isEmpty || !$0.ports.isEmpty }
         guard !waiting.isEmpty else { return [:] }
         var (all, owners, refusals) = (ClusterClaims(), DomainOwners(), [String: String]())
         all.read(self)
         for claim in all.ranked(in: self) { _ = owners.add(claim) }
-        for (project, claims) in waiting {
+        var portOwners = PortOwners(self)
+        for (project, claims, ports) in waiting {
             var granted = owners
-            refusals[project] = granted.add(claims, namedBefore: all.stored)
-            if refusals[project] == nil { owners = granted }
+            refusals[project] =
+                portOwners.refusal(of: ports, services: projects[project]?.services ?? [])
+                ?? granted.add(claims, namedBefore: all.stored)
+            guard refusals[project] == nil else { continue }
+            owners = granted
+            portOwners.grant(ports)
         }
         return refusals
     }
@@ -111,7 +120,7 @@ extension ClusterView {
     }
 
     /// One version of each unit that the project's deployment changes. Only its own namespace counts.
-    fileprivate func files(ofProject project: String, _ version: (ProjectUnit) -> ProjectUnitState?)
+    func files(ofProject project: String, _ version: (ProjectUnit) -> ProjectUnitState?)
         -> [(unit: String, versions: [DesiredUnitRecord])]
     {
         (projects[project]?.services ?? []).compactMap { service in

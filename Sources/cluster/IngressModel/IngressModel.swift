@@ -2,7 +2,8 @@
 ///
 /// - `DomainClaim` is a domain that a unit file names, and `DomainOwners` says whose a host is.
 /// - `ClusterClaims` has those of the stored units and of running deployments, and
-///   `ClusterView.domainRefusals` says which deployments must not begin.
+///   `ClusterView.claimRefusals` says which deployments must not begin.
+/// - `PublicPort` is a port that clients outside the cluster reach, and `PortOwners` says whose it is.
 /// - `IngressPlanner` derives the domains and the ingress machines from them. The leading scheduler
 ///   runs it.
 /// - `CertificateIndex` chooses each host's certificate, and `AcmeDirectory` says which hosts one can
@@ -13,6 +14,7 @@
 /// Invariants:
 /// - A host belongs to one namespace, and the one that has it keeps it while a unit there names it,
 ///   or a deployment may return to such a unit.
+/// - No deployment gives a namespace a public port that another has in that way.
 /// - A machine does not cease to be an ingress machine because it is offline.
 /// - No sequence of failures, crashes and requests exceeds Let's Encrypt's limits for one name.
 ///

@@ -1,11 +1,26 @@
-internal import ClusterModel
+package import ClusterModel
 internal import IngressModel
 internal import NetworkModel
 internal import ServiceRegistration
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 extension UnitChange {
+    /// Refuses a public port of another namespace. `services` are those of the changes' deployment.
+    ///
+    /// `read` returns a view with these kinds, and is called only if a change has such a port.
+    package static func publicPortRefusal(
+        in changes: [UnitChange], services: [ProjectService], read: ([RecordKind]) -> ClusterView
+    ) -> String? {
+        let changes = changes.filter { !$0.isNoOp }
+        let ports = changes.flatMap { change in
+            change.new.map { PublicPort.all(of: change.name.description, $0) } ?? []
+        }
+        guard !ports.isEmpty else { return nil }
+        return PortOwners(read(PortOwners.kinds))
+            .refusal(of: ports, changed: Set(changes.map(\.name.description)), services: services)
+    }
+
     /// Refuses a domain of another namespace, and a host port that the ingress needs on every machine.
     ///
     /// `stored` is called only if a new or changed file has a domain or a host port.

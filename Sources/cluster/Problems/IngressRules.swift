@@ -108,6 +108,16 @@ extension ClusterView {
     }
 }
 
+extension PortOwners.Sharing {
+    /// It is a warning, so that it does not hold up the rollout of the release that finds it.
+    var finding: Finding {
+        Finding(
+            Problem(
+                "port/\(project)/\(other)", .portShared, .warning, .init(.project, project), text,
+                run: "martlet firewall"))
+    }
+}
+
 extension IngressRecords {
     fileprivate func unserved(on machines: [String]) -> [Finding] {
         domainFailures(on: machines).compactMap { name, reason in

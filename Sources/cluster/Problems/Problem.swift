@@ -39,6 +39,7 @@ package struct Problem: Equatable, Sendable {
         case ingressDown = "ingress-down"
         case floatingAddressDown = "floating-address-down"
         case domainRefused = "domain-refused"
+        case portShared = "port-shared"
         case domainUnserved = "domain-unserved"
         case certificateMissing = "certificate-missing"
         case caExpiring = "ca-expiring"

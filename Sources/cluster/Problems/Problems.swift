@@ -19,6 +19,7 @@
 /// `Prometheus`, `Wire`, `Base`. Never: the store, files, clocks.
 package import Base
 package import ClusterModel
+internal import IngressModel
 internal import Wire
 
 extension ClusterView {
@@ -47,6 +48,8 @@ extension ClusterView {
         let confinements = ConfinementRules(view: self).problems
         let refusing = confinements.filter { $0.kind == .unitRefused }.map(\.subject.name)
         var units = UnitRules(self, reboots, refusing: Set(refusing), at: now)
+        let ofProjects =
+            confinements.map { Finding($0) } + PortOwners.sharings(in: self).map(\.finding)
         let all =
             storeFindings(reboots, at: now) + machineFindings(reboots, at: now)
             + certificateFindings(at: now) + imageFindings(reboots) + units.findings()
@@ -56,7 +59,7 @@ extension ClusterView {
             + ingressFindings(reboots, at: now) + volumeFindings(reboots, at: now)
         return all.map { namingRelease(in: $0, at: now) } + lossFindings + releaseFindings(at: now)
             + generationFindings + recoveryFindings + mountFindings
-            + confinements.map { Finding($0) }
+            + ofProjects
             + RequestRules(view: self, others: all).findings(reboots)
             + PatchRules(self, at: now).findings
     }

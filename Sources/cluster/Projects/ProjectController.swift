@@ -40,7 +40,7 @@ package struct ProjectController {
         let earlier = exchange(&timers, with: [:])
         guard !active.isEmpty else { return [] }
         let judge = ServiceJudge(view, isLeader: true)
-        let refusals = view.domainRefusals().merging(ConfinedProjects(view).deploymentRefusals) {
+        let refusals = view.claimRefusals().merging(ConfinedProjects(view).deploymentRefusals) {
             $1
         }
         return active.compactMap { name, record in
