@@ -4,6 +4,7 @@ import json
 import shutil
 
 from clusters import TWO_WITH_REGISTRY
+from compose_units import inside
 from container_images import REGISTRY, push
 from image_nodes import destructive, main, node, slow, until
 from nodes import rig_folder
@@ -77,6 +78,20 @@ def test_a_machine_gets_an_image_that_the_registry_has_deleted():
     (row,) = [row for row in query("image", "list") if row["name"].endswith("/deleted")]
     assert row["copies"] == 2 and row["units"] == ["kept:web@.service"], row
     compose("kept", services, "down")
+
+
+def test_the_image_of_a_plain_unit_is_kept_too():
+    digest = push("plain:1", "pinned", Cmd=SERVE)
+    file = FOLDER / "plain@.container"
+    file.write_text(f"[Container]\nImage={REGISTRY}/plain:1\n[X-Martlet]\nCount=1\nConflicts=plain@*.service\n")
+    martlet("unit", "start", file)
+    row = until("it is kept", lambda: [row for row in query("image", "list") if row["name"].endswith("/plain")])[0]
+    assert row["units"] == ["plain@.service"] and digest in json.dumps(row), row
+    delete_from_registry("plain")
+    push("plain:1", "moved", Cmd=SERVE)
+    martlet("unit", "scale", "plain@", "2")
+    assert inside("plain@2", "cat", "/app/version") == "pinned"
+    martlet("unit", "destroy", "--yes", "plain@")
 
 
 @slow

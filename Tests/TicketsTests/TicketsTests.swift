@@ -13,6 +13,7 @@ struct TicketsTests {
             (.journal(unit("web@1")), "journal/web@1.service/m1"),
             (.exec(unit("web")), "exec/web.service/m1"), (.shell, "shell/m1"),
             (.execOnHost(unit("web")), "shell/m1/web.service"), (.pull("shop"), "exec/shop:/m1"),
+            (.pull(""), "exec/:/m1"),
         ]
         for (errand, path) in errands {
             let ticket = Ticket(errand, on: "m1", 1, 2)

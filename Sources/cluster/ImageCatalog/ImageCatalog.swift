@@ -1,7 +1,8 @@
 /// The decisions about the images that were pushed to the cluster; see proto/image.proto.
 ///
 /// - `ImageName` is an image's name, and `ImageRecords.find` the image that a unit gets for it.
-/// - PulledImages.swift has those that a machine has taken from a registry for a Compose project.
+/// - PulledImages.swift has those that a machine has taken from a registry.
+/// - `PinnedImages` asks for such a pull when a unit needs a digest that the cluster lacks.
 /// - `BlobPlacement` says which machines have a blob, and which should have it.
 /// - `BlobKeeper` decides what one machine fetches, deletes and publishes.
 /// - `PushPlan` decides what a client sends, and when a push is complete.

@@ -29,23 +29,39 @@ package struct ImageUsage {
                     (record.pendingImages + updates.map(\.newest).filter { !$0.isEmpty } + earlier)
                     .compactMap { records.find(ImageName($0), in: project)?.key }
             })
+        for need in ImageUsage.needs(in: view) {
+            if let found = records.find(ImageName(need.reference), in: need.namespace) {
+                units[found.key, default: []].insert(need.owner)
+            }
+        }
+    }
+
+    /// An image that a unit runs, or would after a rollback.
+    struct Need {
+        /// The unit, or its template.
+        let owner: String
+        let namespace: String
+        /// As in the unit's file, with the digest that is pinned for it.
+        let reference: String
+    }
+
+    static func needs(in view: ClusterView) -> [Need] {
         var parsed: Set<[String]> = []
-        for (unit, text) in ImageUsage.files(in: view) {
-            guard let name = try? UnitName(unit) else { continue }
+        return files(in: view).flatMap { unit, text -> [Need] in
+            guard let name = try? UnitName(unit) else { return [] }
             let owner = (name.template ?? name).description
             // Instances share their image, unless it has a specifier.
             guard
                 parsed.insert([text.utf8.contains(UInt8(ascii: "%")) ? unit : owner, text])
                     .inserted
-            else { continue }
+            else { return [] }
             let file = UnitFile(text)
-            for image in UnitImage.all(UnitSpec(file, of: name), file, text: text, of: name) {
-                let pin = view.pin(of: image)
-                var wanted = ImageName(image.reference)
-                if wanted.digest == nil, let pin { wanted = ImageName(wanted.reference(to: pin)) }
-                if let found = records.find(wanted, in: String(name.namespace ?? "")) {
-                    units[found.key, default: []].insert(owner)
-                }
+            return UnitImage.all(UnitSpec(file, of: name), file, text: text, of: name).map {
+                image in
+                let pin = ImageName(image.reference).digest == nil ? view.pin(of: image) : nil
+                return Need(
+                    owner: owner, namespace: String(name.namespace ?? ""),
+                    reference: image.reference + (pin.map { "@\($0)" } ?? ""))
             }
         }
     }

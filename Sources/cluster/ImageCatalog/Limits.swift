@@ -27,6 +27,11 @@ package enum Limits {
     static let fetchPause = Instant.Span.seconds(30)
     static let diskPause = Instant.Span.seconds(300)
 
+    /// The members that are asked to keep a pinned image, and the seconds between the tries. The last
+    /// pause repeats.
+    static let keepingMachines = 2
+    static let keepPauses: [UInt64] = [30, 120, 600, 3_600]
+
     /// An image that nothing keeps is collected after so many seconds.
     static let unusedSeconds: UInt64 = 3_600
     /// Images and tags that one transaction of the collector changes.

@@ -27,12 +27,15 @@ extension ClusterView {
             image.repository == ReleaseBuilder.repository
             ? "martlet update patches on"
             : "martlet image push \((image.tags.first ?? image.repository).shellWord)\(namespace)"
+        // The leader has it pulled again, which `up` does too and then says what is in the way.
+        let pull = projects[image.namespace] == nil ? "martlet image list" : "martlet compose up"
         return problem(
             of: image, .imageLost, image.units.isEmpty || isPulled ? .warning : .error,
             "has no complete copy on the machines that are online\(users)",
-            run: isPulled || image.repository.hasPrefix(FileImage.repositoryPrefix)
-                ? "martlet compose up"
-                : push)
+            run: isPulled
+                ? pull
+                : image.repository.hasPrefix(FileImage.repositoryPrefix)
+                    ? "martlet compose up" : push)
     }
 
     private func degraded(_ image: ImageSummary) -> Problem {

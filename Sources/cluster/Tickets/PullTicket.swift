@@ -18,9 +18,8 @@ package enum PullTicket {
         // podman would take a name such as "db" for the beginning of any image's ID.
         let image = arguments[1] + (arguments[1].allSatisfy(\.isHexDigit) ? ":latest" : "")
         // Without HOME, the CLI reads the machine's config file and not one of root's own.
-        return [
-            "env", "-u", "HOME", "MARTLET_BUILDER=podman", "martlet", "image", "push",
-            "--namespace=\(namespace)", "--pull=\(arguments[0])", "--", image,
-        ]
+        let push = ["env", "-u", "HOME", "MARTLET_BUILDER=podman", "martlet", "image", "push"]
+        return push + (namespace.isEmpty ? [] : ["--namespace=\(namespace)"])
+            + ["--pull=\(arguments[0])", "--", image]
     }
 }

@@ -51,7 +51,8 @@ package struct Ticket: Equatable, Sendable {
         /// A command beside a unit's main process, outside its container. The container's runtime
         /// usually runs as root, so the key lies among those of `shell`.
         case execOnHost(UnitName)
-        /// A pull of an image into this namespace. The key lies among those of the namespace's `exec`.
+        /// A pull of an image into this namespace, which may be empty. The key lies among those of the
+        /// namespace's `exec`.
         case pull(String)
         /// A `ProjectCall` for this namespace.
         case project(String)
@@ -102,6 +103,7 @@ package struct Ticket: Equatable, Sendable {
             case ("journal", 4) where words[1].hasSuffix(":"):
                 namespace.map { .namespaceJournal(String($0)) }
             case ("journal", 4): unit(words[1]).map(Purpose.journal)
+            case ("exec", 4) where words[1] == ":": .pull("")
             case ("exec", 4) where words[1].hasSuffix(":"):
                 namespace.map { .pull(String($0)) }
             case ("exec", 4): unit(words[1]).map(Purpose.exec)

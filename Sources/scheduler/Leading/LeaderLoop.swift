@@ -27,7 +27,7 @@ package struct LeaderLoop: Core {
         case connect(Call, address: String, via: String?)
         /// Posts JSON, or sends a GET without a body. Answered by `delivered`.
         case request(Call, url: String, body: String?)
-        /// Answered by `pulled`. It takes the place of an earlier one, which gets no answer.
+        /// Answered by `pulled`. It takes the place of the controller's last, which gets no answer.
         case pull(Call, PullQuery)
         /// Keeps the webhook's URL for the next start, which may have no quorum to read it with.
         case saveWebhook(String?)

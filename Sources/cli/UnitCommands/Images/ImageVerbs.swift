@@ -41,7 +41,7 @@ package struct ImagePushVerb: Verb {
     package var source: String
     @Option(help: "The name and tag in the cluster. Default: those that the image has.")
     package var name: String?
-    /// The policy with which a machine pulls the image for `martlet compose`; see proto/image.proto.
+    /// The policy with which a machine pulls the image for the cluster; see proto/image.proto.
     @Option(help: .private) package var pull: String?
     @OptionGroup package var globalOptions: GlobalOptions
     package init() {}

@@ -4,17 +4,42 @@ internal import ImageCatalog
 internal import Scheduling
 internal import Wire
 
-/// Writes the transactions of `ImageUsage.collection`.
+/// Writes the transactions of `ImageUsage.collection`, and has the machines answer `PinnedImages`.
 struct ImageAdapter: LeaderController {
     let subject = "which images are unused"
     let spacing = Limits.images
+    private var pinned = PinnedImages()
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
-        key.starts(with: SystemKeys.imageNames)
+        key.starts(with: SystemKeys.imageNames) || PinnedImages.depends(on: key, view)
+    }
+
+    mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
+        keep(&pass)
+        return collect(&pass)
+    }
+
+    private mutating func keep(_ pass: inout Pass) {
+        let now = pass.time.now
+        while let pull = pinned.pull(in: pass.view, at: now) {
+            let query = PullQuery(
+                namespace: pull.namespace, policy: "missing", image: pull.image,
+                machines: pull.machines, generation: pull.attempt)
+            guard case .pulled(let output, let failure)? = pass.queries.take(.pull(query)) else {
+                break
+            }
+            pinned.finish(at: now)
+            guard let reason = failure ?? (try? JSON(parsing: output))?["unkept"]?.text else {
+                continue
+            }
+            let text = "cannot keep the image '\(pull.image)' in the cluster: \(reason); retrying"
+            pass.emit(.log(LogLine(.warning, text)))
+        }
+        pass.review = min(pass.review, pinned.due(after: now).since(now))
     }
 
     /// The view's kinds may be of different ages, so the decision is made again from a new reading.
-    func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
+    private func collect(_ pass: inout Pass) -> [Write] {
         guard !pass.view.pushedImages.images.isEmpty,
             ImageUsage(pass.view).collection(at: pass.time.clock, after: 0) != nil,
             let (view, revision) = read(&pass.queries),

@@ -22,7 +22,7 @@ final class LeaderLoopShell {
     private let log: Log
     private let onHints: (RolloutHints) -> Void
     private var http: HTTPClient?
-    private var pull: TagPull?
+    private var pulls: [ControllerKind: TagPull] = [:]
 
     private static let requestTimeout = Instant.Span.seconds(10)
 
@@ -67,8 +67,11 @@ final class LeaderLoopShell {
         case .request(let call, let url, let body):
             request(url, body) { runner.send(.answered(call, .delivered(failure: $0))) }
         case .pull(let call, let query):
-            pull?.close()
-            pull = TagPull(query, client, in: runner.core.view) { runner.send(.answered(call, $0)) }
+            guard case .query(let kind, _) = call else { preconditionFailure("a pull is a query") }
+            pulls[kind]?.close()
+            pulls[kind] = TagPull(query, client, in: runner.core.view) {
+                runner.send(.answered(call, $0))
+            }
         case .saveWebhook(let url): webhook.save(url, log)
         case .hints(let hints): onHints(hints)
         case .log(let line): log.write(line)
@@ -102,6 +105,6 @@ final class LeaderLoopShell {
         store.close()
         prober.close()
         http?.close()
-        pull.take()?.close()
+        for pull in exchange(&pulls, with: [:]).values { pull.close() }
     }
 }
