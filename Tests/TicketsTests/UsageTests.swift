@@ -110,6 +110,28 @@ import Wire
             report.json.line.contains(#""cpu":0.500000,"cpu_limit":null"#) && web.total.disk == nil)
     }
 
+    @Test func aConfinedProjectLimitsItsServicesOnEachMachine() {
+        func unit(_ name: String, cpu: UInt64 = 0) -> UnitUsage {
+            UnitUsage(
+                unit: "\(name).service", current: UsagePoint.encode([point(9, memory: 1)]),
+                cpuLimit: cpu)
+        }
+        var view = ClusterView()
+        view.confinements = ["shop": Confinement(cpu: 500, disk: 9), "blog": Confinement(cpu: 1)]
+        let first = [unit("other"), unit("shop:db", cpu: 200_000), unit("shop:web@1")]
+        let report = UsageReport(
+            [
+                "m1": .success(MachineUsage(units: first + [unit("shop:web@2", cpu: 900_000)])),
+                "m2": .success(MachineUsage(units: [unit("shop:web@3")])),
+            ], view)
+        #expect(report.services.map(\.total.cpuLimit) == [1_000_000, nil, 200_000])
+        #expect(report.services[0].replicas.map(\.figures.cpuLimit) == [500_000, 500_000, 500_000])
+        #expect(report.services.allSatisfy { $0.total.memoryLimit == nil })
+        let limits =
+            #""cpu_limit":0.500000,"memory_limit":null,"disk_limit":9,"process_limit":null"#
+        #expect(report.json.line.hasSuffix(#""projects":[{"project":"shop","# + limits + "}]}"))
+    }
+
     @Test func averagesLeaveOutTheTimeInWhichNothingRan() {
         let units = [
             UnitUsage(

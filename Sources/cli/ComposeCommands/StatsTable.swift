@@ -1,6 +1,7 @@
 internal import Base
 internal import CommandBase
 internal import Usage
+internal import Wire
 
 /// A `UsageReport` for a terminal. A service with several replicas has their sum in its first row.
 struct StatsTable: LiveReport {
@@ -37,7 +38,22 @@ struct StatsTable: LiveReport {
                 + "\(counted($0.total.oomKills, "process", "processes")) killed"
         }
         return services.isEmpty
-            ? "nothing is running" : ([table.text] + kills).joined(separator: "\n")
+            ? "nothing is running" : ([table.text] + sharedLimits + kills).joined(separator: "\n")
+    }
+
+    /// A line for each confined project.
+    private var sharedLimits: [String] {
+        report.confinedProjects.compactMap { name, limits in
+            let parts = [
+                (UInt64(limits.cpu), "\(StatsTable.percent(UInt64(limits.cpu) * 1_000)) CPU"),
+                (limits.memory, "\(StatsTable.size(min(limits.memory, 1 << 56))) of memory"),
+                (limits.disk, "\(StatsTable.size(min(limits.disk, 1 << 56))) of disk"),
+                (UInt64(limits.processes), "\(limits.processes) processes"),
+            ].filter { $0.0 > 0 }.map(\.1)
+            guard !parts.isEmpty else { return nil }
+            return "on each machine, the services of '\(name.printable)' share "
+                + parts.joined(separator: ", ")
+        }
     }
 
     func lines(columns: Int, rows: Int, _ paint: (String, Terminal.Colour) -> String) -> [String] {
@@ -51,13 +67,16 @@ struct StatsTable: LiveReport {
         let rates = { (pair: (UInt64, UInt64)?) in
             pair.map { "\(size($0))/s / \(size($1))/s" } ?? "-"
         }
-        let percent = { (millionths: UInt64) in "\(millionths / 10_000).\(millionths / 1_000 % 10)%"
-        }
+        let percent = { (millionths: UInt64) in StatsTable.percent(millionths) }
         return [
             "\(percent(figures.cpu)) / \(figures.cpuLimit.map(percent) ?? "-")",
             "\(size(figures.memory)) / \(figures.memoryLimit.map(size) ?? "-")",
             rates(figures.network), rates(figures.disk), figures.volumeBytes.map(size) ?? "-",
         ]
+    }
+
+    private static func percent(_ millionths: UInt64) -> String {
+        "\(millionths / 10_000).\(millionths / 1_000 % 10)%"
     }
 
     /// In powers of 1024, as a Compose file's limits are.

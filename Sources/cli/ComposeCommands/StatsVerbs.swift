@@ -30,12 +30,12 @@ package struct StatsVerb: Verb {
         guard let name else {
             let prefix = session.namespace.flatMap { $0.isEmpty ? nil : $0 + ":" } ?? ""
             return try options.show(prefix, session) { () throws(CommandError) in
-                (try session.clusterSnapshot(with: [.volumes]), { _ in true })
+                (try session.clusterSnapshot(with: [.volumes, .confinements]), { _ in true })
             }
         }
         let prefix = String(try ServiceName(name, with: [], session).forms[0].prefix)
         try options.show(prefix, session) { () throws(CommandError) in
-            let found = try ServiceName(name, with: [.volumes], session)
+            let found = try ServiceName(name, with: [.volumes, .confinements], session)
             if options.since == nil { try found.require(session) }
             return (found.view, found.includes)
         }

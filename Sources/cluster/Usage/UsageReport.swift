@@ -17,20 +17,34 @@ package struct UsageFigures: Sendable {
     package fileprivate(set) var volumeBytes: UInt64?
     package fileprivate(set) var oomKills: UInt64 = 0
 
-    fileprivate init(_ point: UsagePoint, _ units: [UnitUsage]) {
+    /// `shared` has the limits of the units' project on each machine.
+    fileprivate init(
+        _ point: UsagePoint, _ placed: [(machine: String, usage: UnitUsage)], shared: Confinement?
+    ) {
+        let units = placed.map(\.usage)
         (cpu, memory) = (UInt64(point.cpu), UInt64(point.memoryKiB) << 10)
-        let running = units.filter { !$0.current.isEmpty }
-        // A sum has a limit only if each of its parts has one.
-        let limit = { (own: (UnitUsage) -> UInt64) -> UInt64? in
-            let limits = running.map { min(own($0), 1 << 48) }
-            return limits.isEmpty || limits.contains(0) ? nil : limits.reduce(0, +)
+        let machines = Dictionary(grouping: placed.filter { !$0.usage.current.isEmpty }) {
+            $0.machine
         }
-        (cpuLimit, memoryLimit) = (limit(\.cpuLimit), limit(\.memoryLimit))
+        let limit = { (own: (UnitUsage) -> UInt64, ofProject: UInt64) -> UInt64? in
+            UsageFigures.sum(
+                ofLimits: machines.values.map { running in
+                    let sum = UsageFigures.sum(ofLimits: running.map { own($0.usage) }) ?? 0
+                    return [sum, ofProject].filter { $0 > 0 }.min() ?? 0
+                })
+        }
+        cpuLimit = limit(\.cpuLimit, UInt64(shared?.cpu ?? 0) * 1_000)
+        memoryLimit = limit(\.memoryLimit, shared?.memory ?? 0)
         if units.contains(where: \.hasNetwork) {
             network = (UInt64(point.received), UInt64(point.sent))
         }
         if units.contains(where: \.hasDisk) { disk = (UInt64(point.read), UInt64(point.written)) }
         oomKills = units.reduce(0) { $0 + UInt64($1.oomKills) }
+    }
+
+    /// A sum has a limit only if each of its parts has one. Zero means none.
+    private static func sum(ofLimits limits: [UInt64]) -> UInt64? {
+        limits.isEmpty || limits.contains(0) ? nil : limits.reduce(0) { $0 + min($1, 1 << 48) }
     }
 
     fileprivate var members: [JSON.Member] {
@@ -76,6 +90,7 @@ package struct UsageReport: Sendable {
     private var domains: [DomainTraffic] = []
     private var showsAverages = false
     private let copies: [VolumeList.Copy]
+    private let confinements: [String: Confinement]
     /// The machines that could not be asked.
     package private(set) var missing: [(machine: String, reason: String)] = []
 
@@ -83,6 +98,7 @@ package struct UsageReport: Sendable {
         copies = VolumeList(view.volumes ?? [], machines: view.machines).copies.filter {
             $0.state == .current
         }
+        confinements = view.confinements
         for (machine, answer) in answers.sorted(by: { $0.key < $1.key }) {
             switch answer {
             case .success(let usage):
@@ -104,6 +120,18 @@ package struct UsageReport: Sendable {
         showsAverages = asAverages
     }
 
+    /// The confined projects among those of the units, by name.
+    package var confinedProjects: [(name: String, limits: Confinement)] {
+        Set(units.map { UsageReport.project(of: $0.usage.unit) }).sorted().compactMap { name in
+            confinements[name].map { (name, $0) }
+        }
+    }
+
+    /// Empty for a unit or a service that has none.
+    private static func project(of name: String) -> String {
+        name.contains(":") ? String(name.prefix { $0 != ":" }) : ""
+    }
+
     /// The one with the most memory comes first.
     package var services: [Service] {
         Dictionary(grouping: units) { UsageReport.service(of: $0.usage.unit) }.map(service)
@@ -112,6 +140,7 @@ package struct UsageReport: Sendable {
 
     private func service(_ name: String, _ units: [(machine: String, usage: UnitUsage)]) -> Service
     {
+        let shared = confinements[UsageReport.project(of: name)]
         let steps = Dictionary(
             grouping: units.flatMap { UsagePoint.decode($0.usage.history) }, by: \.minute)
         let history = steps.sorted { $0.key < $1.key }.map {
@@ -129,7 +158,7 @@ package struct UsageReport: Sendable {
             // A replica in its first minute has only its present figures.
             ((showsAverages ? average(UsagePoint.decode(usage.history)) : nil)
                 ?? UsagePoint.decode(usage.current).first).map { point in
-                    var figures = UsageFigures(point, [usage])
+                    var figures = UsageFigures(point, [(machine, usage)], shared: shared)
                     figures.volumeBytes = size {
                         $0.machine == machine && $0.units.contains(usage.unit)
                     }
@@ -140,7 +169,7 @@ package struct UsageReport: Sendable {
         var total = UsageFigures(
             (showsAverages ? average(history) : nil)
                 ?? UsagePoint(at: 0, combining: present, over: 1, sumsMemory: true),
-            units.map(\.usage))
+            units, shared: shared)
         total.volumeBytes = size { $0.units.map(UsageReport.service).contains(name) }
         return Service(name: name, total: total, replicas: replicas, history: history)
     }
@@ -182,8 +211,18 @@ package struct UsageReport: Sendable {
         }
         let gaps = missing.map { JSON(["machine": .string($0), "reason": .string($1)]) }
         let requests = domains.isEmpty ? [] : [JSON.Member("domains", TrafficReport.json(domains))]
+        let limits = confinedProjects.map { name, limits in
+            let number = { (value: UInt64) in value == 0 ? JSON.null : .count(value) }
+            return JSON([
+                "project": .string(name),
+                "cpu_limit": limits.cpu == 0 ? .null : .cores(UInt64(limits.cpu) * 1_000),
+                "memory_limit": number(limits.memory), "disk_limit": number(limits.disk),
+                "process_limit": number(UInt64(limits.processes)),
+            ])
+        }
+        let projects = limits.isEmpty ? [] : [JSON.Member("projects", .array(limits))]
         return .object(
-            [.init("services", .array(rows)), .init("missing", .array(gaps))] + requests)
+            [.init("services", .array(rows)), .init("missing", .array(gaps))] + projects + requests)
     }
 }
 
