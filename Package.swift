@@ -521,7 +521,7 @@ let package = Package(
             [
                 "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover",
                 "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
-                "Daemon", "Tickets", "Logs", "Compose", "NetworkModel",
+                "Daemon", "Tickets", "Logs", "Compose", "NetworkModel", "Projects",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
                 "ClusterModel", "ClusterOperations", "CommandBase", "Join", "Records", "UnitFiles",
                 "Client", "RPC", "EventLoop", "Wire", "Base", argumentParser,

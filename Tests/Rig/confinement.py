@@ -1,5 +1,8 @@
 """The deployer of a confined project runs ordinary services, and reaches nothing else. The tests run in order."""
 
+import collections
+import concurrent.futures
+import contextlib
 import json
 import os
 import re
@@ -9,7 +12,7 @@ from base64 import b64encode
 from clusters import TWO_WITH_REGISTRY
 from compose_units import SERVE, WAIT, create, machine
 from container_images import IS_CONFINED, PROBE, save
-from image_nodes import main, needs, node, until
+from image_nodes import main, needs, node, slow, until
 from nodes import ROOT
 from releases import FOLDER, command, martlet, query, sh
 from volume_copies import VOLUMES
@@ -74,7 +77,9 @@ def test_a_running_project_is_confined_with_its_data():
     martlet("compose", "-p", "blog", "exec", "-T", "web", "sh", "-c", "echo before >/data/row")
     assert "Add --yes" in martlet("cluster", "credential", "--project", "blog", code=2).stderr
     CREDENTIAL.write_text(martlet("cluster", "credential", "--project", "blog", "--days", "1", "--yes").stdout)
-    until("it has restarted", lambda: compose("exec", "-T", "web", "sh", "-c", IS_CONFINED, code=None).returncode == 0)
+    inside("web", IS_CONFINED)
+    assert "the services of 'blog' share" in compose("stats").stdout
+    assert json.loads(deployer("stats", "--json").stdout)["services"][0]["cpu_limit"] > 0
     compose("up")
     script = "echo after >>/data/row; echo new >/site/new; cat /data/row /run/secrets/key /note /site/index.html"
     assert inside("web", script) == "before\nafter\nkni"
@@ -91,6 +96,52 @@ def test_a_running_project_is_confined_with_its_data():
     words = command("compose", "-p", "blog", "cp", "-", "web:/data", credential=CREDENTIAL.read_text())
     subprocess.run(words, input=(FOLDER / "link.tar").read_bytes(), check=False)
     assert "escaped" not in sh(machine("blog:web"), "ls /var/tmp")
+
+
+@contextlib.contextmanager
+def answering(host):
+    """Fails if the ingress of n1 answers one request with an error."""
+    fetch = f"curl -sko /dev/null -m 5 -w '%{{http_code}}\\n' --resolve {host}:443:10.99.0.1 https://{host}/"
+    script = f"until [ -e /run/answered ]; do {fetch}; sleep 0.1; done; rm /run/answered"
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        client = pool.submit(sh, "n1", script)
+        try:
+            yield
+        finally:
+            sh("n1", "touch /run/answered")
+    codes = client.result().split()
+    assert set(codes) == {"200"}, collections.Counter(codes)
+
+
+def is_confined(project, index):
+    words = "compose", "-p", project, "exec", "-T", "--index", str(index), "web", "sh", "-c", IS_CONFINED
+    return martlet(*words, code=None).returncode == 0
+
+
+@slow
+def test_replicas_enter_and_leave_without_a_failed_request():
+    web = {"command": SERVE, "x-martlet": {"domains": ["shop.test"]}, "expose": [80], "restart": "always"}
+    web |= {"deploy": {"replicas": 2, "update_config": {"monitor": "1s"}}}
+    shop = create("shop", {"web": web}) / "compose.yaml"
+    martlet("compose", "-f", shop, "up")
+    with answering("shop.test"):
+        assert "The cluster goes on" in martlet("compose", "confine", "shop", "--yes", "--timeout", "1s", code=1).stderr
+        until("it is listed", lambda: "shop" in martlet("rollout").stdout)
+        assert "is confined" in martlet("compose", "confine", "shop").stdout
+        assert is_confined("shop", 1) and is_confined("shop", 2)
+        martlet("compose", "confine", "shop", "--off", "--yes")
+        assert not is_confined("shop", 1) and not is_confined("shop", 2)
+    # This user has no ID in a user namespace.
+    shop.write_text(shop.read_text().replace('"expose"', '"user": "70000", "tmpfs": ["/app:mode=1777"], "expose"'))
+    martlet("compose", "-f", shop, "up")
+    with answering("shop.test"):
+        failure = martlet("cluster", "credential", "--project", "shop", "--yes", code=1)
+    assert "is not confined, and runs as before: service 'web'" in failure.stderr and not failure.stdout, failure
+    assert "deploy-shop" not in martlet("user", "list").stdout
+    assert "share" not in martlet("compose", "-p", "shop", "stats").stdout
+    for name in ("n1", "n2"):
+        assert "system-units-shop.slice" not in sh(name, "ls /run/systemd/system")
+    martlet("compose", "-f", shop, "down")
 
 
 @needs(test_a_running_project_is_confined_with_its_data)

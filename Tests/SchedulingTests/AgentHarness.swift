@@ -18,7 +18,7 @@ struct AgentHarness {
     /// The descriptions of the volumes on the disk.
     var volumes: [String] = []
     private(set) var ledger = VolumeLedger()
-    private(set) var files: [String: String] = [:]
+    var files: [String: String] = [:]
     private(set) var pulls: [String: String] = [:]
     private(set) var images: [String: String] = [:]
     /// A start finds the image that the unit had before.

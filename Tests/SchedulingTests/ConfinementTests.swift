@@ -1,4 +1,5 @@
 import Base
+import Placement
 import Scheduling
 import Testing
 import Wire
@@ -43,6 +44,18 @@ private let withPort = plain + "PublishPort=25:25\n"
         harness.assign(unit, plain, in: enters ? Confinement() : nil)
         #expect(harness.takeJobs() == ["restart \(unit)"])
         #expect((harness.confinements[unit] != nil) == enters)
+    }
+
+    @Test func aReplicaThatLeavesDuringAChangeTakesItsLimitsAlong() {
+        var harness = running(plain, in: nil)
+        let extra = "blog:extra.service"
+        harness.assign(extra, plain, in: Confinement(change: ConfinementChange(id: 1)))
+        harness.run(extra)
+        harness.files[unit] = nil
+        harness.assign(extra, "", .gone)
+        harness.run(extra, through: ["deactivating", "inactive"])
+        #expect(harness.files[unit] == plain && harness.confinements[unit] == nil)
+        #expect(harness.takeJobs() == ["start \(extra)", "stop \(extra)"])
     }
 
     @Test func newLimitsRestartNothingAndOutlastTheStore() {
@@ -98,6 +111,24 @@ private let withPort = plain + "PublishPort=25:25\n"
         let removal = Event(type: .delete, kv: desired(unit, ""))
         harness.send(.store(.update(prefix: SystemKeys.units, .changes([removal]))))
         #expect(writes(of: &harness).keys.count { $0.hasPrefix("work/m2/blog:x@") } == 2)
+    }
+
+    @Test(arguments: [false, true])
+    func duringAChangeOnlyARestartMovesAUnitInOrOut(isLeaving: Bool) throws {
+        let version = Controller.Edition(plain, restarts: 0).version
+        let change = ConfinementChange(
+            isLeaving: isLeaving, earlier: [UnitVersion(unit: unit, version: version)], id: 1)
+        let inside = Confinement(change: ConfinementChange(isLeaving: isLeaving, id: 1))
+        let old = Assignment(text: plain, target: .running, confinement: isLeaving ? inside : nil)
+        let assigned = KeyValue(key: SystemKeys.assignments + "m2/\(unit)".utf8, value: old.encoded)
+        var harness = leader(Confinement(change: change), [desired(unit, plain), assigned])
+        #expect(writes(of: &harness)["work/m2/\(unit)"] == nil)
+        var restarted = desired(unit, plain)
+        restarted.value = DesiredUnitRecord(text: plain, target: .launched, restarts: 1).encoded
+        let put = Event(type: .put, kv: restarted)
+        harness.send(.store(.update(prefix: SystemKeys.units, .changes([put]))))
+        let written = try #require(writes(of: &harness)["work/m2/\(unit)"])
+        #expect(try Assignment(decoding: written.span).confinement == (isLeaving ? nil : inside))
     }
 
     @Test func aChangeReachesTheAssignmentsThatExist() throws {

@@ -262,6 +262,8 @@ let allMessages: [any (WireMessage & Packed).Type] = [
     MachineMark.self,
     Assignment.self,
     Confinement.self,
+    ConfinementChange.self,
+    UnitVersion.self,
     UnitReport.self,
     Verdict.self,
     TreeRequest.self,

@@ -997,6 +997,96 @@ void   martlet__scheduler__confinement__free_unpacked
   assert(message->base.descriptor == &martlet__scheduler__confinement__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__scheduler__confinement_change__init
+                     (Martlet__Scheduler__ConfinementChange         *message)
+{
+  static const Martlet__Scheduler__ConfinementChange init_value = MARTLET__SCHEDULER__CONFINEMENT_CHANGE__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__confinement_change__get_packed_size
+                     (const Martlet__Scheduler__ConfinementChange *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement_change__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__confinement_change__pack
+                     (const Martlet__Scheduler__ConfinementChange *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement_change__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__confinement_change__pack_to_buffer
+                     (const Martlet__Scheduler__ConfinementChange *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__confinement_change__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__ConfinementChange *
+       martlet__scheduler__confinement_change__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__ConfinementChange *)
+     protobuf_c_message_unpack (&martlet__scheduler__confinement_change__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__confinement_change__free_unpacked
+                     (Martlet__Scheduler__ConfinementChange *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__confinement_change__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__scheduler__unit_version__init
+                     (Martlet__Scheduler__UnitVersion         *message)
+{
+  static const Martlet__Scheduler__UnitVersion init_value = MARTLET__SCHEDULER__UNIT_VERSION__INIT;
+  *message = init_value;
+}
+size_t martlet__scheduler__unit_version__get_packed_size
+                     (const Martlet__Scheduler__UnitVersion *message)
+{
+  assert(message->base.descriptor == &martlet__scheduler__unit_version__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__scheduler__unit_version__pack
+                     (const Martlet__Scheduler__UnitVersion *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__scheduler__unit_version__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__scheduler__unit_version__pack_to_buffer
+                     (const Martlet__Scheduler__UnitVersion *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__scheduler__unit_version__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Scheduler__UnitVersion *
+       martlet__scheduler__unit_version__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Scheduler__UnitVersion *)
+     protobuf_c_message_unpack (&martlet__scheduler__unit_version__descriptor,
+                                allocator, len, data);
+}
+void   martlet__scheduler__unit_version__free_unpacked
+                     (Martlet__Scheduler__UnitVersion *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__scheduler__unit_version__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__scheduler__unit_report__init
                      (Martlet__Scheduler__UnitReport         *message)
 {
@@ -1782,7 +1872,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[25] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[26] =
 {
   {
     "id",
@@ -2084,6 +2174,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "rolls_out_confinement",
+    101,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, rolls_out_confinement),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -2104,6 +2206,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   7,   /* field[7] = load */
   24,   /* field[24] = logs_requests */
   5,   /* field[5] = memory */
+  25,   /* field[25] = rolls_out_confinement */
   14,   /* field[14] = runs_projects */
   11,   /* field[11] = runs_rollouts */
   19,   /* field[19] = takes_container_calls */
@@ -2112,7 +2215,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   20,   /* field[20] = takes_service_calls */
   6,   /* field[6] = version */
 };
-static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[7 + 1] =
+static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges[8 + 1] =
 {
   { 1, 0 },
   { 17, 13 },
@@ -2121,7 +2224,8 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 30, 17 },
   { 50, 22 },
   { 60, 24 },
-  { 0, 25 }
+  { 101, 25 },
+  { 0, 26 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -2131,10 +2235,10 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  25,
+  26,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
-  7,  martlet__scheduler__machine_record__number_ranges,
+  8,  martlet__scheduler__machine_record__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__machine_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -3479,7 +3583,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__assignment__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_descriptors[8] =
 {
   {
     "memory",
@@ -3565,8 +3669,21 @@ static const ProtobufCFieldDescriptor martlet__scheduler__confinement__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "change",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__Confinement, change),
+    &martlet__scheduler__confinement_change__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__confinement__field_indices_by_name[] = {
+  7,   /* field[7] = change */
   6,   /* field[6] = containers */
   1,   /* field[1] = cpu */
   2,   /* field[2] = disk */
@@ -3578,7 +3695,7 @@ static const unsigned martlet__scheduler__confinement__field_indices_by_name[] =
 static const ProtobufCIntRange martlet__scheduler__confinement__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor =
 {
@@ -3588,11 +3705,139 @@ const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor =
   "Martlet__Scheduler__Confinement",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__Confinement),
-  7,
+  8,
   martlet__scheduler__confinement__field_descriptors,
   martlet__scheduler__confinement__field_indices_by_name,
   1,  martlet__scheduler__confinement__number_ranges,
   (ProtobufCMessageInit) martlet__scheduler__confinement__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__confinement_change__field_descriptors[4] =
+{
+  {
+    "is_leaving",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ConfinementChange, is_leaving),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "earlier",
+    2,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduler__ConfinementChange, n_earlier),
+    offsetof(Martlet__Scheduler__ConfinementChange, earlier),
+    &martlet__scheduler__unit_version__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "id",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ConfinementChange, id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "user",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__ConfinementChange, user),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__confinement_change__field_indices_by_name[] = {
+  1,   /* field[1] = earlier */
+  2,   /* field[2] = id */
+  0,   /* field[0] = is_leaving */
+  3,   /* field[3] = user */
+};
+static const ProtobufCIntRange martlet__scheduler__confinement_change__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__confinement_change__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.ConfinementChange",
+  "ConfinementChange",
+  "Martlet__Scheduler__ConfinementChange",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__ConfinementChange),
+  4,
+  martlet__scheduler__confinement_change__field_descriptors,
+  martlet__scheduler__confinement_change__field_indices_by_name,
+  1,  martlet__scheduler__confinement_change__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__confinement_change__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduler__unit_version__field_descriptors[2] =
+{
+  {
+    "unit",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitVersion, unit),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "version",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__UnitVersion, version),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduler__unit_version__field_indices_by_name[] = {
+  0,   /* field[0] = unit */
+  1,   /* field[1] = version */
+};
+static const ProtobufCIntRange martlet__scheduler__unit_version__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduler__unit_version__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduler.UnitVersion",
+  "UnitVersion",
+  "Martlet__Scheduler__UnitVersion",
+  "martlet.scheduler",
+  sizeof(Martlet__Scheduler__UnitVersion),
+  2,
+  martlet__scheduler__unit_version__field_descriptors,
+  martlet__scheduler__unit_version__field_indices_by_name,
+  1,  martlet__scheduler__unit_version__number_ranges,
+  (ProtobufCMessageInit) martlet__scheduler__unit_version__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__scheduler__unit_report__field_descriptors[15] =

@@ -7,6 +7,7 @@
 /// - `commit` changes keys that nobody else has changed, and records who asked for it.
 /// - `ImagePush` builds the images that have changed with the local tool, and sends them to the cluster.
 /// - `JournalPrinter` and `RemoteCommand` are the logs and the exec of units and of Compose services.
+/// - `DeploymentDisplay` shows a deployment, also the one that `ProjectConfinement` begins.
 /// - `OperationRunner` waits for an operation of the cluster layer.
 /// - `OperatorFolder` is the folder of `cluster init`, and `MemberFollowing` keeps its members current.
 /// - `JoinPortClient` and `RotationFiles` are what a recovery shares with a rotation of the CA.

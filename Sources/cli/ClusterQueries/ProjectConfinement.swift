@@ -1,9 +1,13 @@
 package import Base
 internal import ClusterModel
+internal import ClusterOperations
 package import CommandBase
+internal import EventLoop
 package import Plans
+internal import Projects
 internal import Records
 internal import UnitFiles
+internal import UserOperations
 package import Wire
 
 /// Reads and changes the confinement of one project.
@@ -26,37 +30,91 @@ package struct ProjectConfinement {
         try stored().map { Confinement(stored: $0.value) ?? Confinement() }
     }
 
+    /// Like `read`, but it waits for a change that is rolling out, which may fail.
+    package func settled() throws(CommandError) -> Confinement? {
+        let record = try read()
+        guard let change = record?.change else { return record }
+        try follow(change)
+        return try settled()
+    }
+
     /// `isAgreed` stands for the user's consent to restart the project's units.
     package func change(_ request: ConfinementRequest, isAgreed: Bool) throws(CommandError)
         -> Confinement
     {
         let revision = try stored()?.modRevision ?? 0
-        let view = try session.clusterSnapshot(of: nil, with: ConfinementPlan.kinds)
+        let view = try session.clusterSnapshot(of: nil, with: ConfinementRollout.kinds)
         let plan = try planned { () throws(PlanRefusal) in
             try ConfinementPlan(request, of: project, view)
         }
+        let rollout = try rollout(to: plan.record, view)
         if plan.restarts > 0 {
-            try session.confirm(
-                isAgreed, "confine '\(project)', and restart all of its containers at once")
+            try session.confirm(isAgreed, "confine '\(project)', and \(rollout.effect)")
         }
-        try write(.put(key, plan.record.encoded), at: revision)
+        try perform(rollout, at: revision)
         for warning in plan.warnings { session.note("warning: \(warning)") }
         return plan.record
     }
 
     package func remove(isAgreed: Bool) throws(CommandError) {
         guard let pair = try stored() else { throw .failed("project '\(project)' is not confined") }
+        let view = try session.clusterSnapshot(of: nil, with: ConfinementRollout.kinds)
+        try planned { () throws(PlanRefusal) in try ConfinementPlan.requireRest(of: project, view) }
+        let rollout = try rollout(to: nil, view)
         try session.confirm(
             isAgreed,
-            "make the deployers of '\(project)' root on the machines, and restart its containers")
-        try write(.delete(key), at: pair.modRevision)
+            "make the deployers of '\(project)' root on the machines, and \(rollout.effect)")
+        try perform(rollout, at: pair.modRevision)
     }
 
-    private func write(_ operation: Operation, at revision: Int64) throws(CommandError) {
+    private func rollout(to wanted: Confinement?, _ view: ClusterView) throws(CommandError)
+        -> ConfinementRollout
+    {
+        let user: String = try OperationRunner(session).run { $0.requester(then: $1) }
+        return ConfinementRollout(of: project, to: wanted, view, by: user, id: Loop.seed())
+    }
+
+    private func perform(_ rollout: ConfinementRollout, at revision: Int64) throws(CommandError) {
+        let operation: Operation = rollout.record.map { .put(key, $0.encoded) } ?? .delete(key)
         let write = GuardedWrite(key: key, revision: revision, operation: operation)
         guard try session.commit("change the confinement of '\(project)'", [write]) else {
             throw .failed("somebody else has changed the confinement of '\(project)'. Try again")
         }
+        if let change = rollout.record?.change { try follow(change) }
+    }
+
+    /// Shows the restarts until the change has ended, and throws unless it has succeeded.
+    private func follow(_ change: ConfinementChange) throws(CommandError) {
+        let seesAll = try session.mayRead(SystemKeys.projects, "read project '\(project)'")
+        let mirror = ClusterMirror(
+            try session.client(),
+            RecordKind.scheduling + ClusterView.projectKinds + [.confinements],
+            optional: [.services], in: seesAll ? nil : project, needsQuorum: true)
+        defer { mirror.close() }
+        defer { session.terminal.eraseBar() }
+        let display = DeploymentDisplay(session)
+        var deployment = ProjectRecord()
+        let span = session.globalOptions.timeout?.span
+        let hasEnded = mirror.follow(
+            "project '\(project)'", in: session, for: span, remind: display.remind
+        ) {
+            guard mirror.staleness == nil else { return false }
+            if let record = mirror.view.projects[project], change.owns(record) {
+                deployment = record
+                display.show(DeploymentProgress(of: project, record, mirror.view))
+            }
+            return mirror.view.confinements[project]?.change?.id != change.id
+        }
+        guard hasEnded else {
+            throw .failed(
+                "timed out waiting for project '\(project)'. The cluster goes on; "
+                    + "see 'martlet rollout'")
+        }
+        guard (mirror.view.confinements[project] == nil) != change.isLeaving else { return }
+        display.show(log: deployment.log)
+        let cause = deployment.cause.isEmpty ? "its restart was rolled back" : deployment.cause
+        let outcome = change.isLeaving ? "is still confined" : "is not confined, and runs as before"
+        throw .failed("project '\(project)' \(outcome): \(TerminalText.escape(cause))")
     }
 
     /// The machines check again. A role that may not read the confinement gets no early message.

@@ -22,7 +22,8 @@ package struct ComposeConfineVerb: Verb {
                 The machines run only those units of a confined project that stay in their \
                 containers, each in a user namespace. Its limits start at half of the smallest \
                 machine's memory and CPU, and a quarter of its free disk. A limit of 0 means none. \
-                Only root can change them.
+                Only root can change them. Running services restart as in a deployment, and if \
+                that is rolled back, the project stays as it was.
                 """)
     }
 
@@ -62,7 +63,7 @@ package struct ComposeConfineVerb: Verb {
                 JSON(["project": .string(project), "confined": .bool(false)]),
                 or: "project '\(project)' is no longer confined")
         }
-        var record = isQuestion ? try confinement.read() : nil
+        var record = isQuestion ? try confinement.settled() : nil
         if record == nil { record = try confinement.change(request, isAgreed: yes) }
         if let record { session.print(record.json(of: project), or: record.text(of: project)) }
     }

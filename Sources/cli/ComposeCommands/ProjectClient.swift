@@ -90,9 +90,7 @@ struct ProjectClient {
         switch outcome {
         case .succeeded?: return
         case .failed(let message, let log)?:
-            session.terminal.eraseBar()
-            if !log.isEmpty { session.note("the last log lines of the service that failed:") }
-            for line in log { session.terminal.printError("  " + TerminalText.escape(line)) }
+            display.show(log: log)
             throw .failed(TerminalText.escape(message))
         case nil:
             throw .failed(

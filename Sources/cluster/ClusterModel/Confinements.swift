@@ -41,6 +41,17 @@ extension Confinement {
         AllowedKeys(project: project, grants: grants, domains: domains)
     }
 
+    /// What an assignment of this version of the unit has. During a change, only the restart of a
+    /// service brings it in or out, so that its replicas take turns.
+    package func assigned(to unit: UnitName, version: UInt64) -> Confinement? {
+        guard let change else { return self }
+        let own = UnitVersion(unit: (unit.template ?? unit).description, version: version)
+        guard change.earlier.contains(own) == change.isLeaving else { return nil }
+        var record = self
+        record.change?.earlier = []
+        return record
+    }
+
     /// Why the unit must not run; nil if it may.
     package func fault(in text: String, of unit: UnitName) -> UnitFault? {
         allowedKeys(of: String(unit.namespace ?? "")).fault(in: text, of: unit)

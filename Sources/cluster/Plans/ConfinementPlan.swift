@@ -39,11 +39,7 @@ package struct ConfinementPlan {
     {
         let (old, units) = (view.confinements[project], ConfinedProjects(view).units(of: project))
         if old == nil { try ConfinementPlan.requireSupport(for: project, view) }
-        guard
-            view.projects[project].map({ ![.deploying, .rollingBack].contains($0.phase) }) ?? true
-        else {
-            throw .failed("project '\(project)' is being deployed. Try again when that has ended")
-        }
+        try ConfinementPlan.requireRest(of: project, view)
         record = try request.applied(to: old ?? ConfinementPlan.defaults(for: project, units, view))
         // A deployer must not be able to block a change by storing what is refused anyway.
         let admitted = units.filter { old?.refusal(of: [$0: $1], in: project) == nil }
@@ -59,6 +55,15 @@ package struct ConfinementPlan {
             risky.filter { old?.grants.contains($0) != true }.map {
                 "the grant '\($0)' reaches the machines. Make sure that it cannot make a deployer root"
             } + (view.network.isIsolated ? [] : [open])
+    }
+
+    /// A confinement changes only between deployments.
+    package static func requireRest(of project: String, _ view: ClusterView) throws(PlanRefusal) {
+        guard ![.deploying, .rollingBack].contains(view.projects[project]?.phase),
+            view.confinements[project]?.change == nil
+        else {
+            throw .failed("project '\(project)' is being deployed. Try again when that has ended")
+        }
     }
 
     private static func requireSupport(for project: String, _ view: ClusterView) throws(PlanRefusal)

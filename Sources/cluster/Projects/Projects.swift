@@ -12,6 +12,7 @@
 /// - `ServiceSwitch` starts, stops and restarts services, and `OneOffRun` runs one more container.
 /// - `DeploymentHistory` keeps the last deployments. `Rollback` returns to one, and `ServiceScaling`
 ///   changes a number of replicas, both without the Compose file.
+/// - `ConfinementRollout` restarts them to enter or to leave a confinement.
 /// - `ForwardTarget` is the container that a forwarded port leads to.
 /// - `ProjectRemoval` takes a project down, and `ProjectVolumes` deletes its volumes on request.
 ///
@@ -19,7 +20,7 @@
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
 /// - A deployment enters the history in the transaction that ends it.
-/// - A deployment that wants a domain of another namespace writes no unit.
+/// - A deployment that wants a domain or a public port of another namespace writes no unit.
 /// - A rollback starts no job, and no service that had ended.
 /// - A unit never runs beside the one whose ports it takes over. The same holds for volumes, unless
 ///   the service's own containers share them.

@@ -119,10 +119,17 @@ package struct TimelineRecorder: Sendable {
     private static func confinement(of project: String, _ record: Confinement?, _ isNew: Bool)
         -> [Fact]
     {
-        let change =
-            record == nil
-            ? "is no longer confined" : isNew ? "is confined" : "has new limits or grants"
-        return [Fact("project '\(project)' \(change)", identity: record.map { "\($0.encoded)" })]
+        let subject = "project '\(project)'"
+        guard var limits = record else { return [Fact("\(subject) is no longer confined")] }
+        let change = limits.change.take()
+        let state =
+            change.map { $0.isLeaving ? "is leaving its confinement" : "is being confined" }
+            ?? "is confined"
+        return [
+            Fact("\(subject) \(state)"),
+            Fact(
+                isNew ? nil : "\(subject) has new limits or grants", identity: "\(limits.encoded)"),
+        ]
     }
 
     /// Standby copies are too frequent for the timeline.

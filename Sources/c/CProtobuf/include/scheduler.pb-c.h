@@ -38,6 +38,8 @@ typedef struct Martlet__Scheduler__VolumeLedger Martlet__Scheduler__VolumeLedger
 typedef struct Martlet__Scheduler__MachineMark Martlet__Scheduler__MachineMark;
 typedef struct Martlet__Scheduler__Assignment Martlet__Scheduler__Assignment;
 typedef struct Martlet__Scheduler__Confinement Martlet__Scheduler__Confinement;
+typedef struct Martlet__Scheduler__ConfinementChange Martlet__Scheduler__ConfinementChange;
+typedef struct Martlet__Scheduler__UnitVersion Martlet__Scheduler__UnitVersion;
 typedef struct Martlet__Scheduler__UnitReport Martlet__Scheduler__UnitReport;
 typedef struct Martlet__Scheduler__Verdict Martlet__Scheduler__Verdict;
 
@@ -443,10 +445,14 @@ struct  Martlet__Scheduler__MachineRecord
    * It takes JournalRequest.requests (machine.proto).
    */
   protobuf_c_boolean logs_requests;
+  /*
+   * It carries out a ConfinementChange when it leads.
+   */
+  protobuf_c_boolean rolls_out_confinement;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, 0 }
 
 
 /*
@@ -859,10 +865,56 @@ struct  Martlet__Scheduler__Confinement
    * How many containers it may have in the whole cluster. A global unit counts as one.
    */
   uint32_t containers;
+  /*
+   * Present while the services of a Compose project restart to enter or to leave it.
+   */
+  Martlet__Scheduler__ConfinementChange *change;
 };
 #define MARTLET__SCHEDULER__CONFINEMENT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__confinement__descriptor) \
-    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0 }
+    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0, NULL }
+
+
+/*
+ * The leader restarts these services in a deployment (project.proto). When they are healthy, it removes
+ * the change, or with `is_leaving` the Confinement. If the deployment is rolled back, it does the other.
+ * A leader that does not know this message confines all assignments at once.
+ */
+struct  Martlet__Scheduler__ConfinementChange
+{
+  ProtobufCMessage base;
+  protobuf_c_boolean is_leaving;
+  /*
+   * The assignments of these versions stay as they were. It is empty in an Assignment.
+   */
+  size_t n_earlier;
+  Martlet__Scheduler__UnitVersion **earlier;
+  /*
+   * The ID of such a deployment is this plus its version.
+   */
+  uint64_t id;
+  char *user;
+};
+#define MARTLET__SCHEDULER__CONFINEMENT_CHANGE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__confinement_change__descriptor) \
+    , 0, 0,NULL, 0, (char *)protobuf_c_empty_string }
+
+
+struct  Martlet__Scheduler__UnitVersion
+{
+  ProtobufCMessage base;
+  /*
+   * A template stands for its instances.
+   */
+  char *unit;
+  /*
+   * The hash of its file and its number of restarts.
+   */
+  uint64_t version;
+};
+#define MARTLET__SCHEDULER__UNIT_VERSION__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__unit_version__descriptor) \
+    , (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Scheduler__UnitReport
@@ -1365,6 +1417,44 @@ Martlet__Scheduler__Confinement *
 void   martlet__scheduler__confinement__free_unpacked
                      (Martlet__Scheduler__Confinement *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__ConfinementChange methods */
+void   martlet__scheduler__confinement_change__init
+                     (Martlet__Scheduler__ConfinementChange         *message);
+size_t martlet__scheduler__confinement_change__get_packed_size
+                     (const Martlet__Scheduler__ConfinementChange   *message);
+size_t martlet__scheduler__confinement_change__pack
+                     (const Martlet__Scheduler__ConfinementChange   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__confinement_change__pack_to_buffer
+                     (const Martlet__Scheduler__ConfinementChange   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__ConfinementChange *
+       martlet__scheduler__confinement_change__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__confinement_change__free_unpacked
+                     (Martlet__Scheduler__ConfinementChange *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Scheduler__UnitVersion methods */
+void   martlet__scheduler__unit_version__init
+                     (Martlet__Scheduler__UnitVersion         *message);
+size_t martlet__scheduler__unit_version__get_packed_size
+                     (const Martlet__Scheduler__UnitVersion   *message);
+size_t martlet__scheduler__unit_version__pack
+                     (const Martlet__Scheduler__UnitVersion   *message,
+                      uint8_t             *out);
+size_t martlet__scheduler__unit_version__pack_to_buffer
+                     (const Martlet__Scheduler__UnitVersion   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Scheduler__UnitVersion *
+       martlet__scheduler__unit_version__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__scheduler__unit_version__free_unpacked
+                     (Martlet__Scheduler__UnitVersion *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Scheduler__UnitReport methods */
 void   martlet__scheduler__unit_report__init
                      (Martlet__Scheduler__UnitReport         *message);
@@ -1471,6 +1561,12 @@ typedef void (*Martlet__Scheduler__Assignment_Closure)
 typedef void (*Martlet__Scheduler__Confinement_Closure)
                  (const Martlet__Scheduler__Confinement *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduler__ConfinementChange_Closure)
+                 (const Martlet__Scheduler__ConfinementChange *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduler__UnitVersion_Closure)
+                 (const Martlet__Scheduler__UnitVersion *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduler__UnitReport_Closure)
                  (const Martlet__Scheduler__UnitReport *message,
                   void *closure_data);
@@ -1511,6 +1607,8 @@ extern const ProtobufCMessageDescriptor martlet__scheduler__volume_ledger__descr
 extern const ProtobufCMessageDescriptor martlet__scheduler__machine_mark__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__assignment__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__confinement__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__confinement_change__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduler__unit_version__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__unit_report__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduler__verdict__descriptor;
 

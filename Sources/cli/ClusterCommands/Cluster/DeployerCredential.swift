@@ -31,7 +31,7 @@ struct DeployerCredential {
             .client(user), days: days, orElse: Self.defaultDays, from: Validity.now)
         let existing = try requireOwnUser()
         let confinement = ProjectConfinement(of: project, session)
-        if try confinement.read() == nil {
+        if try confinement.settled() == nil {
             let record = try confinement.change(ConfinementRequest(), isAgreed: isAgreed)
             session.terminal.printError(record.text(of: project))
         }

@@ -714,6 +714,8 @@ package struct MachineRecord: WireMessage {
     package var takesProjectCalls: Bool
     /// It takes JournalRequest.requests (machine.proto).
     package var logsRequests: Bool
+    /// It carries out a ConfinementChange when it leads.
+    package var rollsOutConfinement: Bool
 
     package init() { self.init(id: "") }
 
@@ -742,7 +744,8 @@ package struct MachineRecord: WireMessage {
         confinesUnits: Bool = false,
         takesSecretVariables: Bool = false,
         takesProjectCalls: Bool = false,
-        logsRequests: Bool = false
+        logsRequests: Bool = false,
+        rollsOutConfinement: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -769,6 +772,7 @@ package struct MachineRecord: WireMessage {
         self.takesSecretVariables = takesSecretVariables
         self.takesProjectCalls = takesProjectCalls
         self.logsRequests = logsRequests
+        self.rollsOutConfinement = rollsOutConfinement
     }
 }
 
@@ -815,6 +819,7 @@ extension MachineRecord: @unsafe Packed {
         takesSecretVariables = unsafe raw.takes_secret_variables != 0
         takesProjectCalls = unsafe raw.takes_project_calls != 0
         logsRequests = unsafe raw.logs_requests != 0
+        rollsOutConfinement = unsafe raw.rolls_out_confinement != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -844,6 +849,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.takes_secret_variables = takesSecretVariables ? 1 : 0
         unsafe raw.takes_project_calls = takesProjectCalls ? 1 : 0
         unsafe raw.logs_requests = logsRequests ? 1 : 0
+        unsafe raw.rolls_out_confinement = rollsOutConfinement ? 1 : 0
     }
 }
 
@@ -1746,6 +1752,8 @@ package struct Confinement: WireMessage {
     package var grants: [String]
     /// How many containers it may have in the whole cluster. A global unit counts as one.
     package var containers: UInt32
+    /// Present while the services of a Compose project restart to enter or to leave it.
+    package var change: ConfinementChange?
 
     package init() { self.init(memory: 0) }
 
@@ -1756,7 +1764,8 @@ package struct Confinement: WireMessage {
         processes: UInt32 = 0,
         domains: [String] = [],
         grants: [String] = [],
-        containers: UInt32 = 0
+        containers: UInt32 = 0,
+        change: ConfinementChange? = nil
     ) {
         self.memory = memory
         self.cpu = cpu
@@ -1765,6 +1774,7 @@ package struct Confinement: WireMessage {
         self.domains = domains
         self.grants = grants
         self.containers = containers
+        self.change = change
     }
 }
 
@@ -1793,6 +1803,7 @@ extension Confinement: @unsafe Packed {
         domains = unsafe Array(unpacking: raw.domains, raw.n_domains)
         grants = unsafe Array(unpacking: raw.grants, raw.n_grants)
         containers = unsafe raw.containers
+        change = unsafe ConfinementChange?(unpacking: raw.change)
     }
 
     package func pack(into raw: inout Martlet__Scheduler__Confinement, _ arena: MessageArena) {
@@ -1805,6 +1816,109 @@ extension Confinement: @unsafe Packed {
         unsafe raw.n_grants = grants.count
         unsafe raw.grants = arena.copy(grants)
         unsafe raw.containers = containers
+        unsafe raw.change = arena.copy(change)
+    }
+}
+
+/// The leader restarts these services in a deployment (project.proto). When they are healthy, it
+/// removes
+/// the change, or with `is_leaving` the Confinement. If the deployment is rolled back, it does the
+/// other.
+/// A leader that does not know this message confines all assignments at once.
+package struct ConfinementChange: WireMessage {
+    package var isLeaving: Bool
+    /// The assignments of these versions stay as they were. It is empty in an Assignment.
+    package var earlier: [UnitVersion]
+    /// The ID of such a deployment is this plus its version.
+    package var id: UInt64
+    package var user: String
+
+    package init() { self.init(isLeaving: false) }
+
+    package init(
+        isLeaving: Bool = false, earlier: [UnitVersion] = [], id: UInt64 = 0, user: String = ""
+    ) {
+        self.isLeaving = isLeaving
+        self.earlier = earlier
+        self.id = id
+        self.user = user
+    }
+}
+
+extension ConfinementChange {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ConfinementChange: @unsafe Packed {
+    package static var name: StaticString { "ConfinementChange" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__ConfinementChange>) {
+        unsafe martlet__scheduler__confinement_change__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__ConfinementChange) {
+        self.init()
+        isLeaving = unsafe raw.is_leaving != 0
+        earlier = unsafe Array(unpacking: raw.earlier, raw.n_earlier)
+        id = unsafe raw.id
+        user = unsafe String(unpacking: raw.user)
+    }
+
+    package func pack(
+        into raw: inout Martlet__Scheduler__ConfinementChange, _ arena: MessageArena
+    ) {
+        unsafe raw.is_leaving = isLeaving ? 1 : 0
+        unsafe raw.n_earlier = earlier.count
+        unsafe raw.earlier = arena.copy(earlier)
+        unsafe raw.id = id
+        unsafe raw.user = arena.copy(user)
+    }
+}
+
+package struct UnitVersion: WireMessage {
+    /// A template stands for its instances.
+    package var unit: String
+    /// The hash of its file and its number of restarts.
+    package var version: UInt64
+
+    package init() { self.init(unit: "") }
+
+    package init(unit: String = "", version: UInt64 = 0) {
+        self.unit = unit
+        self.version = version
+    }
+}
+
+extension UnitVersion {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension UnitVersion: @unsafe Packed {
+    package static var name: StaticString { "UnitVersion" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Scheduler__UnitVersion>) {
+        unsafe martlet__scheduler__unit_version__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Scheduler__UnitVersion) {
+        self.init()
+        unit = unsafe String(unpacking: raw.unit)
+        version = unsafe raw.version
+    }
+
+    package func pack(into raw: inout Martlet__Scheduler__UnitVersion, _ arena: MessageArena) {
+        unsafe raw.unit = arena.copy(unit)
+        unsafe raw.version = version
     }
 }
 

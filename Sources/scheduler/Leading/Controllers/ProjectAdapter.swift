@@ -18,6 +18,7 @@ struct ProjectAdapter: LeaderController {
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         key.starts(with: SystemKeys.projects) || key.starts(with: SystemKeys.history)
+            || key.starts(with: SystemKeys.confinements)
     }
 
     /// Time in which nothing could be seen or started must not count against a service.
@@ -38,6 +39,7 @@ struct ProjectAdapter: LeaderController {
         // A deployment has many passes a second, so these searches wait for its end.
         var strays = isBusy ? [] : view.removalsOfStrayRuns + DeploymentHistory.upkeep(view)
         if !isBusy, strays.isEmpty, let rewrite = concealment(&pass) { strays.append(rewrite) }
+        strays += ConfinementRollout.steps(view, at: pass.wall)
         return (held + new).compactMap { write($0, &pass) } + strays.map { Write(transaction: $0) }
     }
 

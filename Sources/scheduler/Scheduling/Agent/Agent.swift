@@ -263,7 +263,7 @@ package struct Agent: Core {
             jobs.forget(unit)
             effects += [.file(.remove(unit)), .bus(.resetFailed(unit))]
         case .save(let unit, let desired):
-            if desired == nil { confinements.records[unit] = nil }
+            if desired == nil { forgetConfinement(of: unit) }
             effects.append(.file(.save(unit, desired, confinements.records[unit])))
         case .taken(let unit): effects.append(.file(.markStarted(unit)))
         case .reload: effects.append(.bus(.reload(.units)))

@@ -49,6 +49,19 @@ extension Agent {
         reconciler.saveAgain(name)
         reconciler.requireReload()
     }
+
+    /// The units of a namespace share the slice that has its limits, and each writes it with its own
+    /// files. A replica that has failed to enter a confinement must not leave the limits to the others.
+    mutating func forgetConfinement(of name: String) {
+        guard confinements.records.removeValue(forKey: name)?.change != nil else { return }
+        let namespace = UnitName(exactly: name)?.namespace
+        for other in reconciler.running
+        where other != name && UnitName(exactly: other)?.namespace == namespace {
+            guard let current = reconciler.installedState(of: other) else { continue }
+            effects.append(.file(.install(other, text: current.text, confinements.records[other])))
+            return reconciler.requireReload()
+        }
+    }
 }
 
 extension UnitReport {

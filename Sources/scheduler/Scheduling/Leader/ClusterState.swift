@@ -103,11 +103,11 @@ struct ClusterState {
     /// The write for a decision. `time` is in nanoseconds since 1970.
     mutating func operation(for decision: Controller.Decision, at time: UInt64) -> Operation? {
         switch decision {
-        case .assign(let unit, let machine, _, _):
+        case .assign(let unit, let machine, let edition, _):
             return decision.operation(
                 at: time, machineID: controller.placement.requiredID(of: machine, for: unit),
                 grants: grants.grants(of: unit, on: machine, transfers),
-                confinement: confined.record(of: unit))
+                confinement: confined.record(of: unit, edition))
         case .bind(let binding):
             let record = grants.record(for: binding, at: time, records)
             return .put(record.key, record.encoded)

@@ -1,4 +1,6 @@
 internal import ClusterModel
+internal import Placement
+internal import Records
 internal import UnitFiles
 internal import Wire
 
@@ -16,13 +18,19 @@ struct ConfinedUnits {
     /// The assignments that this leader has found, until its first plan.
     private var found: [KeyValue] = []
 
-    func record(of unit: String) -> Confinement? {
-        records.isEmpty ? nil : UnitName(exactly: unit)?.namespace.flatMap { records[String($0)] }
+    /// What an assignment of this edition has.
+    func record(of unit: String, _ edition: Controller.Edition) -> Confinement? {
+        guard !records.isEmpty, let name = UnitName(exactly: unit) else { return nil }
+        return record(of: name)?.assigned(to: name, version: edition.version)
+    }
+
+    private func record(of unit: UnitName) -> Confinement? {
+        unit.namespace.flatMap { records[String($0)] }
     }
 
     /// Returns why the unit is to stay as it is; nil if placement may have it.
     mutating func admit(_ desired: DesiredUnitRecord?, as unit: UnitName) -> String? {
-        guard let record = record(of: unit.description) else { return nil }
+        guard let record = record(of: unit) else { return nil }
         let project = String(unit.namespace ?? "")
         waiting[unit] = nil
         if let fault = desired.flatMap({ record.fault(in: $0.text, of: unit) }) {
@@ -51,9 +59,11 @@ struct ConfinedUnits {
             guard
                 case .assignment(let unit, _, var assignment?)? = ClusterRecord(
                     key: pair.key, value: pair.value),
-                assignment.target != .gone, assignment.confinement != record(of: unit)
+                assignment.target != .gone,
+                case let wanted = record(of: unit, assignment.edition),
+                assignment.confinement != wanted
             else { return nil }
-            assignment.confinement = record(of: unit)
+            assignment.confinement = wanted
             let isUnchanged = Compare(target: .mod, key: pair.key, number: pair.modRevision)
             return TxnRequest(
                 compare: [leadership, isUnchanged], success: [.put(pair.key, assignment.encoded)])

@@ -1,11 +1,11 @@
 internal import Base
-internal import CommandBase
+package import CommandBase
 internal import EventLoop
-internal import Projects
+package import Projects
 
 /// Shows a deployment. A terminal has one line for each service, which changes in place. A log gets
 /// a line when a service first fails, and when it is done.
-final class DeploymentDisplay {
+package final class DeploymentDisplay {
     private let session: CommandContext
     private let began: Instant
     /// Each is printed once, because a service that keeps failing goes through its states again.
@@ -16,19 +16,19 @@ final class DeploymentDisplay {
 
     private static let silence = Instant.Span.seconds(20)
 
-    init(_ session: CommandContext) {
+    package init(_ session: CommandContext) {
         (self.session, began, lastLine) = (session, session.loop.now, session.loop.now)
     }
 
     /// What the deployment waits for.
-    var open: String? { awaited?.text }
+    package var open: String? { awaited?.text }
 
     private var awaited: DeploymentProgress.Line? {
         let unfinished = lines.filter { !$0.isDone }
         return unfinished.first { $0.state != .waiting } ?? unfinished.first
     }
 
-    func show(_ progress: DeploymentProgress) {
+    package func show(_ progress: DeploymentProgress) {
         if let cause = progress.rollback, !isRollingBack {
             (isRollingBack, printed, lines) = (true, [], [])
             print("rolling back: \(cause)")
@@ -44,7 +44,14 @@ final class DeploymentDisplay {
         }
     }
 
-    func remind() {
+    /// Prints the last log lines of the service that has failed.
+    package func show(log: [String]) {
+        session.terminal.eraseBar()
+        if !log.isEmpty { session.note("the last log lines of the service that failed:") }
+        for line in log { session.terminal.printError("  " + TerminalText.escape(line)) }
+    }
+
+    package func remind() {
         if session.terminal.canRedraw, !lines.isEmpty { return draw() }
         guard session.loop.now.since(lastLine) >= DeploymentDisplay.silence else { return }
         print(open ?? "waiting for the leading scheduler")
