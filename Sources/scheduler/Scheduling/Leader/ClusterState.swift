@@ -105,11 +105,11 @@ struct ClusterState {
     /// The write for a decision. `time` is in nanoseconds since 1970.
     mutating func operation(for decision: Controller.Decision, at time: UInt64) -> Operation? {
         switch decision {
-        case .assign(let unit, let machine, _, _):
+        case .assign(let unit, let machine, let edition, _):
             let write = decision.operation(
                 at: time, machineID: controller.placement.requiredID(of: machine, for: unit),
                 grants: grants.grants(of: unit, on: machine, transfers),
-                confinement: confined.record(of: unit))
+                confinement: confined.record(of: unit, edition))
             echoes.expect(write)
             return write
         case .bind(let binding):
