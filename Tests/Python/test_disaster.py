@@ -148,6 +148,31 @@ def all_are_lost(folder):
     new.kill()
 
 
+def an_empty_increment_restores(folder):
+    old = Cluster(folder, ["m1"], free_ports(2)).start()
+    old.call("store", "put", "first", "1")
+    files = [os.path.join(folder, "full.backup")]
+    old.call("store", "backup", files[0])
+
+    def add_increment():
+        files.append(os.path.join(folder, f"{len(files)}.backup"))
+        return old.call("store", "backup", files[-1], "--since", files[-2])
+
+    def restored(name):
+        new = Cluster(os.path.join(folder, name), old.names, free_ports(2))
+        os.mkdir(new.folder)
+        run("store", "restore", *files, "--data-dir", new.data("m1"), "--name", "m1", "--initial-cluster", new.list)
+        return new.start().call("store", "range", "--all", "--keys-only").split()
+
+    # A new member also writes entries of its own.
+    until("an increment is empty", lambda: "without changes" in add_increment())
+    assert json.loads(run("store", "verify", files[-1], "--json"))["sound"]
+    assert restored("last") == ["first"]
+    old.call("store", "put", "second", "2")
+    add_increment()
+    assert restored("between") == ["first", "second"]
+
+
 def all_but_one_are_lost(folder):
     old = Cluster(folder, ["m1", "m2", "m3"], free_ports(6)).start()
     for number in range(20):
@@ -189,4 +214,4 @@ def the_survivor_has_everything_only_in_its_log(folder):
     alone.kill()
 
 
-sys.exit(run_tests([all_are_lost, all_but_one_are_lost, the_survivor_has_everything_only_in_its_log], fixture=lambda: scratch_folder(Cluster.alive)))
+sys.exit(run_tests([all_are_lost, an_empty_increment_restores, all_but_one_are_lost, the_survivor_has_everything_only_in_its_log], fixture=lambda: scratch_folder(Cluster.alive)))

@@ -255,11 +255,13 @@ final class BackupSink {
     var words: String {
         guard let label else { return "" }
         let revision = label.revision
-        let entries = "log entries \(label.from.index + 1) to \(label.mark.index)"
+        let entries =
+            label.from.index == label.mark.index
+            ? "without changes" : "of log entries \(label.from.index + 1) to \(label.mark.index)"
         let what =
             label.kind == .full
             ? "full backup at revision \(revision)"
-            : "incremental backup of \(entries), up to revision \(revision),"
+            : "incremental backup \(entries), up to revision \(revision),"
         let details = Formatting.size(size) + (isEncrypted ? ", encrypted" : "")
         let saved = "saved \(what) to '\(writer.path)' (\(details))"
         guard label.kind == .changes else { return saved }

@@ -97,6 +97,8 @@ extension Rendering {
         let what =
             switch label.kind {
             case .full: "full backup"
+            case .increment where label.from.index == label.mark.index:
+                "incremental backup without changes"
             case .increment: "incremental backup of \(span)"
             case .changes: "incremental backup of the changes in \(span)"
             }

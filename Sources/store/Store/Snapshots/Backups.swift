@@ -345,8 +345,11 @@ extension Store {
         precondition(backups.position(backup.id) == nil, "a backup ends once")
         connections.remove(backup.call.stream, from: backup.call.connection)
         let start = effects.bytes.count
-        BackupResponse(header: header, parts: backup.parts, bytes: backup.bytes)
-            .encode(into: &effects.bytes)
+        // Only parts with records count, and an empty increment has sent one with just the head.
+        BackupResponse(
+            header: header, parts: backup.bytes == 0 ? 0 : backup.parts, bytes: backup.bytes
+        )
+        .encode(into: &effects.bytes)
         emit(.response, backup.call.connection, backup.call.stream, backup.call.method, from: start)
         effects.checkInvariants()
     }
