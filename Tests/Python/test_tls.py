@@ -5,6 +5,7 @@ usage: test_tls.py MARTLET-STORE MARTLET   the paths of both programs
 """
 
 import os
+import shutil
 import signal
 import ssl
 import subprocess
@@ -297,6 +298,34 @@ def new_files_are_used_without_a_restart(folder):
     member.stop()
 
 
+def a_running_command_follows_its_files_or_ends(folder):
+    pki = make_pki(folder, "m1")
+    stale = shutil.copytree(pki, os.path.join(folder, "stale"))
+    client, peer = free_ports(2)
+    flags = ["--listen", f"127.0.0.1:{client}", "--peer-listen", f"127.0.0.1:{peer}", *papers(pki, "member-m1")]
+    member = Member(folder, "m1", *flags)
+    env = environment(pki, [client])
+    run("status", "--wait", env=env)
+
+    def watch(files):
+        process = subprocess.Popen([martlet, "store", "watch", "a"], env={**os.environ, **environment(files, [client])},
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        Member.alive.append(process)
+        return process
+
+    renewed, left_behind = watch(pki), watch(stale)
+    until("both watch", lambda: "2 watchers" in run("status", env=env))
+    member.stop()
+    os.mkdir(os.path.join(folder, "next"))
+    shutil.copytree(make_pki(os.path.join(folder, "next"), "m1"), pki, dirs_exist_ok=True)
+    Member(folder, "m1", *flags)
+    _, errors = left_behind.communicate(timeout=LIMIT)
+    assert left_behind.returncode == 1 and "run the command again" in errors, errors
+    until("the other watches again", lambda: "1 watcher" in run("status", "--wait", env=env))
+    run("store", "put", "a", "rotated", env=env)
+    assert "rotated" in renewed.stdout.readline()
+
+
 def bad_files_are_named_at_the_start(folder):
     pki = make_pki(folder, "m1", "m2")
     client, peer = free_ports(2)
@@ -349,8 +378,8 @@ def one_host_needs_tls_for_clients_alone(folder):
 
 def main():
     tests = [three_members_speak_tls_with_all, nobody_speaks_for_another_member, a_learner_joins_by_tls,
-             new_files_are_used_without_a_restart, bad_files_are_named_at_the_start,
-             one_host_needs_tls_for_clients_alone]
+             new_files_are_used_without_a_restart, a_running_command_follows_its_files_or_ends,
+             bad_files_are_named_at_the_start, one_host_needs_tls_for_clients_alone]
     sys.exit(run_tests(tests, fixture=lambda: scratch_folder(Member.alive)))
 
 

@@ -48,10 +48,11 @@ package enum Command {
             session.clusterCheck = type(of: verb).clusterCheck
             try DeployerCommands(session: session, environment: environment).perform(verb)
             try session.finish()
-            return 0
+            return terminal.isAborted ? 1 : 0
         } catch {
             terminal.flush()
             terminal.eraseBar()
+            guard !terminal.isAborted else { return 1 }
             if error.hasMessage { terminal.printError("martlet: \(error.message)") }
             return error.exitCode
         }

@@ -22,6 +22,8 @@ package enum Limits {
     package static let memberTimeout = Instant.Span.seconds(2)
     /// How long the other members may take to name their cluster when one has.
     static let otherMembers = Instant.Span.milliseconds(200)
+    /// How long the members may reject a command's certificate before the command ends.
+    static let lockout = Instant.Span.seconds(5)
     /// The longest that may be asked for with `--timeout`.
     package static let maximumTimeout = Instant.Span.seconds(24 * 60 * 60)
     /// How long `trace` gives an instance to take a connection.

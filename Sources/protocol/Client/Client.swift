@@ -55,6 +55,11 @@ package final class Client {
     private var isClosed = false
     /// Carries writes, if they are to be carried out once.
     var once: WriteSession?
+    /// Called with the reason when a handshake fails over a certificate, though one has worked
+    /// before and no connection is left.
+    package var onLockedOut: (String) -> Void = { _ in }
+    /// Called when a connection opens.
+    package var onConnected: () -> Void = {}
 
     /// `software` is what servers log: "martlet/0.2.0". With a keyring, all but unix sockets are
     /// spoken to with TLS.
@@ -327,7 +332,10 @@ package final class Client {
             keyring: keyring, transport: transport, isStore: true)
         channels[address] = channel
         channel.initialCall = credentials?.initialCall
-        channel.onUp = { [weak self] in self?.clusters[address] = $0.clusterID }
+        channel.onUp = { [weak self] in
+            self?.clusters[address] = $0.clusterID
+            self?.onConnected()
+        }
         channel.onDown = { [weak self, unowned channel] in self?.down(channel, $0) }
         return channel
     }
@@ -339,6 +347,11 @@ package final class Client {
         channels[channel.address] = nil
         endpoints.failed(channel.address, why, at: loop.now)
         closeWhenEmpty(channel)
+        if channel.obstacle == .untrusted, !clusters.isEmpty,
+            !channels.values.contains(where: \.isUp)
+        {
+            onLockedOut(why)
+        }
     }
 
     private func leave(_ operation: RetriedCall) {

@@ -1,4 +1,4 @@
-internal import RPC
+package import RPC
 internal import Wire
 
 /// A user's name and password, said anew on every connection.
@@ -11,7 +11,7 @@ package struct Credentials: Equatable, Sendable {
         self.password = password
     }
 
-    var initialCall: InitialCall {
+    package var initialCall: InitialCall {
         InitialCall(.authenticate, AuthenticateRequest(user: user, password: password).encoded)
     }
 }

@@ -55,6 +55,8 @@ package final class Channel {
     package var isUp: Bool { connection != nil }
     /// The other machine has accepted the connection, and the handshake is under way.
     package var isGreeting: Bool { dialer.isGreeting }
+    /// Of the failure that `onDown` reports.
+    package var obstacle: ConnectObstacle? { dialer.obstacle }
     package var openCalls: Int { pending.count + queue.count }
 
     /// Connects ahead of the first call.

@@ -1,5 +1,6 @@
 package import Base
 package import EventLoop
+internal import TLS
 package import Wire
 
 /// Keeps one connection to one address, and makes a new one when it is lost.
@@ -133,6 +134,10 @@ package final class Dialer {
             if security == nil, case .parted(let failure) = reason, failure.code == .unauthenticated
             {
                 obstacle = .requiresTLS
+            }
+            switch reason {
+            case .insecure(.refused), .insecure(.refusedByThem): obstacle = .untrusted
+            default: break
             }
             return down(connection, "cannot connect to \(address): \(reason)")
         case .up(_, let since):

@@ -20,6 +20,8 @@ package enum ConnectObstacle: Equatable, Sendable {
     case notPermitted
     /// The caller has spoken plain text to a TLS listener.
     case requiresTLS
+    /// One side does not accept the other's certificate.
+    case untrusted
 
     init?(_ failure: LoopFailure) {
         switch failure.reason {

@@ -1,3 +1,4 @@
+internal import Daemon
 package import TLS
 
 /// The paths of the CA certificate, client certificate and key for TLS: from `--ca`, `--cert` and
@@ -50,7 +51,25 @@ package struct ClientTLSFiles: Equatable {
         try Certificate.all(in: read(caCertificate), from: caCertificate)
     }
 
+    /// It follows the files, so a command outlasts a rotation of the CA or a renewal. While they are
+    /// being replaced and do not fit together, it keeps what it has.
     func keyring() throws(CommandError) -> Keyring {
+        let keyring = Keyring(try context())
+        var loaded = stamps
+        keyring.refresh = { [unowned keyring] in
+            let current = stamps
+            guard current != loaded, let context = try? context() else { return }
+            keyring.context = context
+            loaded = current
+        }
+        return keyring
+    }
+
+    private var stamps: [FileStamp?] {
+        [caCertificate, certificate, key].map { $0.flatMap(FileStamp.init(of:)) }
+    }
+
+    private func context() throws(CommandError) -> TLSContext {
         let authorities = try authorities()
         var papers: CertifiedKey?
         if let certificate, let key {
@@ -63,7 +82,7 @@ package struct ClientTLSFiles: Equatable {
             }
         }
         do throws(CertificateError) {
-            return Keyring(try TLSContext(certifiedKey: papers, authorities: authorities))
+            return try TLSContext(certifiedKey: papers, authorities: authorities)
         } catch {
             throw .failed("cannot use certificate '\(certificate ?? caCertificate)': \(error)")
         }

@@ -65,6 +65,7 @@ package final class CommandContext {
         }
         let client = access.client(on: loop, as: usedCredentials)
         if clusterCheck == .refuse { client.firstCluster = cluster }
+        Lockout.watch(client, terminal)
         cachedClient = client
         return client
     }

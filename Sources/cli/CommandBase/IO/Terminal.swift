@@ -36,6 +36,8 @@ package final class Terminal {
     private let colourMarker = "\u{E000}\(UInt64.random(in: .min ... .max)):"
     /// What Ctrl-C does now; nil when it simply ends the process.
     package var interrupt: (() -> Void)?
+    /// The command was interrupted because of an error that has been printed. It exits with 1.
+    package var isAborted = false
     private var kept: [UInt8] = []
     /// The lines on the screen that the next output replaces.
     private var barCount = 0
