@@ -209,6 +209,18 @@ def test_an_exclusive_unit_has_a_gate_and_a_stopped_scheduler_a_stand_in():
     wishes("n1", "unit", "start", "gated.service")
     home, = where("gated.service")
     until("its gate is open", lambda: "ip timeout" in node(home, "nft", "list", "ruleset").stdout)
+
+    def fence_lines():
+        return node(home, "journalctl", "-qu", "martlet-lock@*", "-u", "martlet-fence@*").stdout
+
+    def last_renewal():
+        return show(home, "martlet-lock@gated.service.socket", "InvocationID")
+
+    until("the journal has the timer's start", lambda: "Started" in fence_lines())
+    lines, renewal = fence_lines(), last_renewal()
+    until("its lock is renewed", lambda: last_renewal() != renewal)
+    node(home, "journalctl", "--sync")
+    assert fence_lines() == lines
     node(home, "systemctl", "stop", "martlet-scheduler.service")
     wishes("n1", "unit", "destroy", "--yes", "--no-block", "gated.service")
     until("the stand-in stops it", lambda: "stopping 'gated.service'" in node(

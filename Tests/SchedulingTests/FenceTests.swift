@@ -6,7 +6,7 @@ import Wire
 
 @Suite struct FenceTests {
     private let unit = "a.service"
-    private let timer = "martlet-fence@a.service.timer"
+    private let timer = "martlet-lock@a.service.timer"
     private let service = "martlet-fence@a.service.service"
 
     /// Assigns an exclusive unit, and grants its lock.

@@ -130,7 +130,7 @@ import Wire
                     + (pullsOwn ? "" : "\nPull=never"))
             #expect(harness.pulls[Self.unit] == files)
             // A withdrawn start stops the fence timer, in case the unit has one.
-            #expect(harness.takeJobs().filter { !$0.hasPrefix("stop martlet-fence@") } == [])
+            #expect(harness.takeJobs().filter { !$0.hasPrefix("stop martlet-lock@") } == [])
         }
         pulled(Self.digests[1])
         if pullsOwn { pulled(nil) }

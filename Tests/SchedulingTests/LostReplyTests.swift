@@ -73,7 +73,7 @@ private let unit = "a.service"
         #expect(harness.takeJobs() == ["start a.service", "stop a.service"])
         harness.states[unit] = nil
         harness.restart(assigning: "[Service]")
-        #expect(harness.takeJobs() == ["stop martlet-fence@a.service.timer", "start a.service"])
+        #expect(harness.takeJobs() == ["stop martlet-lock@a.service.timer", "start a.service"])
     }
 
     @Test func aRemovalCancelsTheRestartAfterARefusedStop() {

@@ -47,10 +47,12 @@ extension SystemdBus {
     ///
     /// - Parameters:
     ///   - readsStatus: Keeps the unit loaded and reads its status after a successful job too.
+    ///   - ignoresDependencies: The job starts, stops and waits for no other unit.
     ///   - onQueued: Called when systemd has accepted the job.
     ///   - then: Receives a failure if the job was rejected or if its result is unknown.
     package func runJob(
         _ type: JobType, _ unit: String, readsStatus: Bool = false,
+        ignoresDependencies: Bool = false,
         onQueued: @escaping () -> Void = {}, then: @escaping Completion<JobResult>
     ) {
         // A unit that has reached its start limit does not start before this.
@@ -61,7 +63,8 @@ extension SystemdBus {
             if readsStatus { unref(unit) }
             then($0)
         }
-        enqueue(type, unit, onQueued: onQueued) { [self] result in
+        let mode = ignoresDependencies ? "ignore-dependencies" : "replace"
+        enqueue(type, unit, mode: mode, onQueued: onQueued) { [self] result in
             let job = result.map { JobResult(result: $0) }
             guard case .success(let ended) = job, readsStatus || !ended.isSuccess else {
                 return finish(job)
@@ -71,13 +74,13 @@ extension SystemdBus {
     }
 
     private func enqueue(
-        _ type: JobType, _ unit: String, onQueued: @escaping () -> Void,
+        _ type: JobType, _ unit: String, mode: String, onQueued: @escaping () -> Void,
         waiter: @escaping Completion<String>
     ) {
         watchJobs()
         let request = jobs.request()
         let jobPath = { (reply: Reply) in reply.text("o") }
-        call(type.rawValue, [unit, "replace"], read: jobPath) { [self] reply in
+        call(type.rawValue, [unit, mode], read: jobPath) { [self] reply in
             switch reply {
             case .failure(let failure):
                 jobs.forget(request)
