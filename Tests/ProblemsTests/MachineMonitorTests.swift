@@ -81,6 +81,50 @@ import Wire
         #expect(failure == "it is stopped")
     }
 
+    @Test mutating func aNeededDaemonIsMissedThoughItHasNeverRun() {
+        monitor.needed = [Self.unit]
+        #expect(monitor.missingDaemons == [Self.unit])
+        pass(8, in: .init(active: "inactive"))
+        #expect(failure == "it is stopped")
+        monitor.needed = []
+        #expect(monitor.missingDaemons == [Self.unit])
+        pass(1, in: .init(active: "inactive"))
+        #expect(health.daemons.isEmpty && monitor.missingDaemons.isEmpty)
+    }
+
+    @Test(arguments: [
+        MachineMonitor.DaemonStatus(active: "inactive", isTurnedOff: true),
+        MachineMonitor.DaemonStatus(active: "inactive", isQueued: true),
+    ])
+    mutating func aDaemonThatIsMaskedOrWaitsIsNotMissed(status: MachineMonitor.DaemonStatus) {
+        monitor.needed = [Self.unit]
+        pass(60, in: status)
+        #expect(health.daemons.isEmpty && monitor.missingDaemons == [Self.unit])
+    }
+
+    @Test mutating func aShutdownIsNotAFailure() {
+        monitor.needed = [Self.unit]
+        pass(60, in: .init(active: "active"))
+        monitor.isShuttingDown = true
+        pass(80, in: .init(active: "inactive", exit: "exited with status 0"))
+        #expect(writes == 1 && failure == "")
+    }
+
+    @Test(
+        arguments: [
+            ([], []), (["store/m1.conf"], []), (["network.conf"], ["discovery@network"]),
+            (["cluster.conf", "store/m1.conf"], ["discovery", "provision", "update", "store@m1"]),
+            (["cluster.conf", "store/m1.conf", "worker"], ["discovery", "provision", "update"]),
+            (["templates"], []),
+            (["templates", "martlet-discovery@templates.service"], ["discovery@templates"]),
+        ] as [([String], [String])])
+    func theFilesSayWhichDaemonsAreNeeded(files: [String], daemons: [String]) {
+        let units = NeededDaemons.units(of: "m1") { path in
+            files.contains { path.hasSuffix("/" + $0) }
+        }
+        #expect(units == daemons.map { "martlet-\($0).service" })
+    }
+
     @Test(
         arguments: [([0, 300, 0], 0), ([300, 301, 300], 300), ([0, -300], 0), ([-9], -9)]
             as [([Int64], Int64)])

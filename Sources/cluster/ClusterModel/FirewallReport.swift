@@ -16,8 +16,11 @@ package struct FirewallReport: Equatable, Sendable {
         )
         doubt = status.flatMap { status in
             guard let record = view.machines[machine] else { return "it is offline" }
-            let isRunning = record.health?.daemons.contains { $0.unit == ContainerNetwork.unit }
-            guard isRunning != false else { return "\(ContainerNetwork.unit) is not running" }
+            let daemon = record.health?.daemons.first { $0.unit == ContainerNetwork.unit }
+            let isRunning = daemon.map { $0.failure.isEmpty || !status.failure.isEmpty }
+            guard isRunning ?? (record.health == nil) else {
+                return "\(ContainerNetwork.unit) is not running"
+            }
             return status.failure.isEmpty ? nil : status.failure
         }
     }

@@ -15,13 +15,16 @@ package struct MachineMonitor: Equatable, Sendable {
         package var exit: String?
         /// It is masked, or a condition of its unit does not hold.
         package var isTurnedOff: Bool
+        /// systemd has a job for it, as for a daemon that waits for its turn during the boot.
+        package var isQueued: Bool
 
         package init(
             active: String, text: String = "", reportsError: Bool = false, exit: String? = nil,
-            isTurnedOff: Bool = false
+            isTurnedOff: Bool = false, isQueued: Bool = false
         ) {
             (self.active, self.text, self.reportsError) = (active, text, reportsError)
             (self.exit, self.isTurnedOff) = (exit, isTurnedOff)
+            self.isQueued = isQueued
         }
 
         fileprivate var isStarting: Bool { active == "activating" && exit == nil }
@@ -55,10 +58,15 @@ package struct MachineMonitor: Equatable, Sendable {
         }
     }
 
+    /// The units of `NeededDaemons`.
+    package var needed: [String] = []
+    /// During a shutdown the daemons stop in any order, and none of them is missed.
+    package var isShuttingDown = false
     private var health = MachineHealth()
     private var published: MachineHealth?
     private var daemons: [String: Failure?] = [:]
 
+    static let stopped = "it is stopped"
     private static let required = [
         "martlet-store@", "martlet-discovery.", "martlet-update.", "martlet-provision.",
     ]
@@ -72,12 +80,21 @@ package struct MachineMonitor: Equatable, Sendable {
             && (required + optional).contains(where: unit.hasPrefix)
     }
 
+    /// The daemons to observe again from time to time, because what is needed may have changed.
+    package var missingDaemons: [String] {
+        let stopped = daemons.filter {
+            $0.value?.reason == MachineMonitor.stopped && $0.value?.recovered == nil
+        }
+        return needed.filter { daemons[$0] == nil } + stopped.keys.sorted()
+    }
+
     /// `wall` counts from 1970.
     package mutating func observe(
         _ unit: String, _ status: DaemonStatus, at now: Instant, wall: Instant
     ) {
+        guard !isShuttingDown else { return }
         var failure = daemons[unit] ?? nil
-        if let reason = MachineMonitor.failure(of: unit, status) {
+        if let reason = reason(forFailureOf: unit, status) {
             if failure?.recovered.map({ now.since($0) >= Limits.daemonSteady }) ?? (failure == nil)
             {
                 failure = Failure(
@@ -86,6 +103,8 @@ package struct MachineMonitor: Equatable, Sendable {
                     since: wall.nanoseconds)
             }
             failure?.update(reason, status, at: now)
+        } else if status.active == "inactive", !status.isQueued {
+            failure = nil
         } else if failure?.recovered == nil {
             // One that has only just come up may be in a crash loop.
             if failure?.isDown == true { failure?.recovered = now } else { failure = nil }
@@ -94,15 +113,15 @@ package struct MachineMonitor: Equatable, Sendable {
         daemons[unit] = isAbsent ? nil : .some(failure)
     }
 
-    private static func failure(of unit: String, _ status: DaemonStatus) -> String? {
+    private func reason(forFailureOf unit: String, _ status: DaemonStatus) -> String? {
         let text = status.reportsError ? status.text : nil
         switch status.active {
         case "active", "reloading": return text
         case "inactive":
-            let isExpected =
-                status.exit != nil && !status.isTurnedOff
-                && required.contains(where: unit.hasPrefix)
-            return isExpected ? "it is stopped" : nil
+            let isMissed =
+                status.exit != nil && MachineMonitor.required.contains(where: unit.hasPrefix)
+                || needed.contains(unit) && !status.isQueued
+            return isMissed && !status.isTurnedOff ? MachineMonitor.stopped : nil
         case "activating" where status.exit == nil: return "it is still starting"
         default:
             return [status.exit ?? "it is \(status.active)", text].compactMap { $0 }.joined(

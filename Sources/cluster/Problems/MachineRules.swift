@@ -79,10 +79,11 @@ extension ClusterView {
 
     private func daemons(of name: String, _ record: MachineRecord) -> [Finding] {
         (record.health?.daemons ?? []).filter { !$0.failure.isEmpty }.map { daemon in
+            let verb = daemon.failure == MachineMonitor.stopped ? "start" : "status"
             let problem = problem(
                 "daemon/\(name)/\(daemon.unit)", .daemonFailed, .error, on: name,
                 "has a failed daemon, \(daemon.unit): \(daemon.failure)",
-                run: shell(name, "systemctl status \(daemon.unit.shellWord)"))
+                run: shell(name, "systemctl \(verb) \(daemon.unit.shellWord)"))
             return Finding(problem, since: daemon.since)
         }
     }

@@ -2,7 +2,8 @@
 ///
 /// - `ClusterView.problems(at:)` is that function. The files named `…Rules` hold its parts.
 /// - `UnitConditions` and `Application` say how each unit and each application is doing.
-/// - `MachineMonitor` decides what a machine publishes about itself.
+/// - `MachineMonitor` decides what a machine publishes about itself, and `NeededDaemons` which
+///   daemons it must run.
 /// - `ProblemTracker` decides when a problem has begun and ended, and what the webhook is sent. Its
 ///   parts are `CauseChanges`, `OutageLog` and `Heartbeat`.
 /// - `HealthMetrics` writes all of it for Prometheus.

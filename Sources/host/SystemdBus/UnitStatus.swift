@@ -24,6 +24,8 @@ extension SystemdBus {
         package var cpuQuota: UInt64 = 0
         /// Whether the last start was skipped because a `Condition…=` did not hold.
         package var isConditionUnmet = false
+        /// Whether a job for it is queued or running.
+        package var hasJob = false
         /// The units in `Requires=`, `Requisite=` and `BindsTo=`.
         package var requirements: [String] = []
         /// The units that are stopped with this one: `RequiredBy=`, `BoundBy=` and `ConsistsOf=`.
@@ -90,6 +92,7 @@ extension SystemdBus.UnitStatus {
             case "LoadError": loadError = Self.errorMessage(in: reply)
             case "ActiveState": active = reply.variant() ?? ""
             case "SubState": sub = reply.variant() ?? ""
+            case "Job": hasJob = (reply.inside("v", "(uo)") { reply.job } ?? nil) ?? "/" != "/"
             case "Result": result = reply.variant() ?? ""
             case "ControlGroup": controlGroup = reply.variant() ?? ""
             case "MemoryMax": memoryMax = UInt64(clamping: reply.number("t") ?? 0)

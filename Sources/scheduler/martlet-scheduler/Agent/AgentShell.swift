@@ -88,6 +88,8 @@ final class AgentShell {
             healthSampler.largestUnit = LargestUnitFinder(on: loop, groups, volumeSampler)
         }
         bus.onDaemon = healthSampler.observe
+        bus.onShutdown = healthSampler.observe(isShuttingDown:)
+        healthSampler.requireDaemons(options, on: bus)
         healthSampler.onSample = { [weak self] in self?.checkNetwork() }
         runner.perform = { [weak self] in self?.perform($0) }
         for unit in saved { track(unit.name, text: unit.desired.text) }

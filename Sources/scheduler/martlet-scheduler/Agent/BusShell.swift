@@ -8,6 +8,8 @@ import SystemdBus
 final class BusShell {
     /// Called with the status of each of Martlet's daemons, whenever it may have changed.
     var onDaemon: (String, SystemdBus.UnitStatus) -> Void = { _, _ in }
+    /// Called before `onDaemon`, with whether the machine is shutting down.
+    var onShutdown: (Bool) -> Void = { _ in }
     private let loop: Loop
     private let owner: SystemdBus.Owner
     private let groups: UnitGroups
@@ -80,12 +82,20 @@ final class BusShell {
         guard MachineMonitor.isDaemon(unit.name),
             daemonStates.updateValue(unit.sub, forKey: unit.name) != unit.sub || hasChanged
         else { return }
-        bus?.status(of: unit.name) { [weak self] result in
+        read(daemon: unit.name)
+    }
+
+    /// systemd sends no signal for a unit that it has never started.
+    func read(daemon unit: String) {
+        bus?.status(of: "shutdown.target") { [weak self] in
+            if case .success(let status) = $0 { self?.onShutdown(status.hasJob) }
+        }
+        bus?.status(of: unit) { [weak self] result in
             guard case .success(let status) = result else {
-                self?.daemonStates[unit.name] = nil
+                self?.daemonStates[unit] = nil
                 return
             }
-            self?.onDaemon(unit.name, status)
+            self?.onDaemon(unit, status)
         }
     }
 
@@ -117,15 +127,20 @@ final class BusShell {
             case .stop: .stop
             case .restart: .restart
             }
-        bus?.runJob(
-            type, job.unit, onQueued: { [send] in send(.queued(job)) },
-            then: report { [groups] result in
-                switch result {
-                case .success(let end):
-                    .finished(job, failure: end.reason.map { groups.explain($0, of: job.unit) })
-                case .failure(let failure): .failed(job, failure)
-                }
-            })
+        guard let bus else { return }
+        let onQueued = { [send] in send(.queued(job)) }
+        let then: SystemdBus.Completion<SystemdBus.JobResult> = report { [groups] result in
+            switch result {
+            case .success(let end):
+                .finished(job, failure: end.reason.map { groups.explain($0, of: job.unit) })
+            case .failure(let failure): .failed(job, failure)
+            }
+        }
+        if let timer = FenceTimer(restartedBy: job, on: bus) {
+            timer.restart(onQueued: onQueued, then: then)
+        } else {
+            bus.runJob(type, job.unit, onQueued: onQueued, then: then)
+        }
     }
 
     /// A call that fails with its connection gets no event of its own, since `lost` follows.

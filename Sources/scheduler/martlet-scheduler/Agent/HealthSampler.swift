@@ -20,13 +20,14 @@ final class HealthSampler {
     private var mountPoints: [String] = []
     private var timer: Timer?
     private var ticks = 0
+    private var readMissingDaemons: () -> Void = {}
     /// Called with each sample and each change of a daemon.
     var onSample: () -> Void = {}
     /// Both are nil for a user's scheduler.
     var limits: LimitSampler?
     var largestUnit: LargestUnitFinder?
 
-    /// The mounts and the members' clocks are read at every `slowInterval`-th interval.
+    /// The mounts, missing daemons and the members' clocks are read at every `slowInterval`-th interval.
     private static let interval = Instant.Span.seconds(2)
     private static let slowInterval = 5
     /// An answer that takes longer says too little about the member's clock.
@@ -46,15 +47,29 @@ final class HealthSampler {
         let daemon = MachineMonitor.DaemonStatus(
             active: status.active, text: status.statusText, reportsError: status.statusErrno != 0,
             exit: status.exit.map { status.problem ?? $0.description },
-            isTurnedOff: status.isConditionUnmet || status.loadState != "loaded")
+            isTurnedOff: status.isConditionUnmet || status.loadState != "loaded",
+            isQueued: status.hasJob)
         monitor.observe(unit, daemon, at: client.loop.now, wall: Loop.wallClock)
         onSample()
+    }
+
+    func observe(isShuttingDown: Bool) { monitor.isShuttingDown = isShuttingDown }
+
+    /// Also reports the daemons that this machine needs and that have not been started.
+    func requireDaemons(_ options: Options, on bus: BusShell) {
+        guard options.owner != .user else { return }
+        let machine = options.machine
+        readMissingDaemons = { [unowned self, weak bus] in
+            monitor.needed = NeededDaemons.units(of: machine) { FileStamp(of: $0) != nil }
+            for unit in monitor.missingDaemons { bus?.read(daemon: unit) }
+        }
     }
 
     private func sample() {
         if ticks % HealthSampler.slowInterval == 0 {
             findMountPoints()
             compareClocks()
+            readMissingDaemons()
         }
         ticks += 1
         onSample()
