@@ -55,7 +55,7 @@ func size(at path: String) -> [SwiftSetting] {
             "cli/", "provision/", "compat/", "cluster/Volume", "cluster/Backup",
             "scheduler/Compose",
             "scheduler/Kubernetes",
-        ].contains(where: path.hasPrefix)
+        ].contains(where: path.hasPrefix), path != "cli/martlet-load"
     else { return [] }
     return [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 }
@@ -615,6 +615,12 @@ let package = Package(
                 "UpdateCommands", "Roff", "Client", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         program("cli/martlet", ["Command", "CommandBase"]),
+        program(
+            "cli/martlet-load",
+            [
+                "CommandBase", "Client", "Daemon", "RPC", "Omaha", "ReleaseBundle", "Fetch",
+                "EventLoop", "TLS", "Wire", "Base", "CLinux", argumentParser,
+            ]),
         // compat
         library("compat/Compat", ["Containers", "Base"]),
         program(
@@ -625,12 +631,6 @@ let package = Package(
                 "Fetch", "EventLoop", "Base",
             ]),
         // testing
-        program(
-            "testing/martlet-load",
-            [
-                "RPC", "Omaha", "ReleaseBundle", "Fetch", "EventLoop", "TLS", "Wire", "Base",
-                "CLinux", argumentParser,
-            ]),
         library("testing/Simulation", ["Store", "Raft", "MVCC", "WAL", "Wire", "Base"]),
         library(
             "testing/ClusterSimulation",

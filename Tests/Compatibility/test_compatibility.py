@@ -19,7 +19,7 @@ from interface import ROOT, Argument, arguments_of, dump_help, proto_definitions
 
 UNKNOWN = "--zzzz-no-such-option"
 # The package does not contain these.
-DEVELOPMENT_TOOLS = {"martlet-load", "martlet-simulate"}
+DEVELOPMENT_TOOLS = {"martlet-simulate"}
 
 
 @functools.cache

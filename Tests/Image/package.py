@@ -43,6 +43,7 @@ def test_installs_without_a_toolchain_and_starts_nothing(package):
 def test_each_link_runs_its_own_program(package):
     for daemon in DAEMONS:
         assert f"USAGE: martlet-{daemon}" in node(f"martlet-{daemon}", "--help").stdout
+    assert "USAGE: martlet-load" in node("martlet-load", "--help").stdout
 
 
 def test_has_man_pages_and_completions(package):
@@ -98,6 +99,20 @@ def test_the_active_target_starts_a_stopped_daemon(package):
         node("systemctl", "stop", "martlet-scheduler.service")
         node("systemctl", verb, "martlet.target")
         until("all daemons run", lambda: running_daemons() == set(DAEMONS))
+
+
+def test_daemons_that_are_started_one_by_one_work_and_are_upgraded(package):
+    units = [f"martlet-{daemon}" for daemon in DAEMONS]
+    node("systemctl", "stop", "martlet.target", *units)
+    for unit in reversed(units):
+        node("systemctl", "start", unit)
+    assert running_daemons() == set(DAEMONS)
+    node("sh", "-c", "rm /run/hello; cp /var/tmp/hello.service /var/tmp/again.service")
+    node("martlet", "unit", "start", "/var/tmp/again.service")
+    until("the unit has run", lambda: succeeds("grep", "-q", "ran", "/run/hello"))
+    before = scheduler_pid()
+    install(package)
+    until("the scheduler runs again", lambda: scheduler_pid() not in ("0", before))
 
 
 def test_a_purge_stops_the_daemons_and_keeps_the_data(package):

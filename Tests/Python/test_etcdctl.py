@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 from harness import until
-from processes import BINARIES, main
+from processes import BINARIES, main, run
 
 ETCD = pathlib.Path(sys.argv[2]).resolve()
 COMMANDS = """
@@ -69,6 +69,16 @@ def test_the_v2_commands_match(processes):
     assert not differences, differences
     code, _, error = etcdctl(sides[22379], 1, "get /a")
     assert code == etcdctl(sides[12379], 1, "get /a")[0] and re.match("Error: +client: etcd cluster is unav", error)
+
+
+def test_the_load_generator_removes_its_keys_from_etcd(processes):
+    url = "http://127.0.0.1:32379"
+    flags = ["--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", "http://127.0.0.1:32380"]
+    processes.start("etcd", ETCD / "etcd", *flags)
+    tool = (ETCD / "etcdctl", "--endpoints", url)
+    until("etcd answers", lambda: run(*tool, "put", "own", "kept", code=None).returncode == 0)
+    run(BINARIES / "martlet-load", "fill", "--keys", "20", "--codec", "etcd", "--host", "127.0.0.1:32379")
+    assert run(*tool, "get", "", "--from-key", "--keys-only").out.split() == ["own"]
 
 
 def test_an_exit_does_not_run_the_cleanup_of_libraries(processes):

@@ -92,7 +92,8 @@ def deleting_small_values_frees_a_full_volume(folder):
         drain(member)
         load = os.path.join(os.path.dirname(CLI), "martlet-load")
         done = subprocess.run([load, "fill", "--host", f"127.0.0.1:{port}", "--keys", "400000", "--depth", "256",
-                               "--value-size", "256"], capture_output=True, text=True, timeout=3 * LIMIT, check=False)
+                               "--value-size", "256", "--keep"],
+                              capture_output=True, text=True, timeout=3 * LIMIT, check=False)
         assert "no space on member" in done.stdout + done.stderr, done
         compact(port, delete(port, ""))
         expect_space_for(port, "b", 32)

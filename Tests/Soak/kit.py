@@ -41,6 +41,12 @@ def test_the_cli_needs_no_library_of_the_system():
     assert martlet("store", "get", "colour").stdout == "red\n"
 
 
+def test_the_load_generator_reads_the_config_and_removes_its_keys():
+    load = EMPTY / ARCHIVE.name.removesuffix(".tar.gz") / "martlet-load"
+    assert "errors 0" in rig("outside", load, "put", "--seconds", "1", "--config", EMPTY / "cluster/config").stdout
+    assert martlet("store", "range", "--all", "--keys-only").stdout.split() == ["colour"]
+
+
 def test_it_reaches_a_bucket():
     martlet("backup", "target", "set", bucket.start(fails_every=1000))
     martlet("backup", "create")

@@ -80,7 +80,7 @@ class Members:
         if shape in ("put", "txn"):
             more += ("--metrics", ",".join(f"127.0.0.1:{port}" for port in self.metrics))
         return [os.path.join(BINARIES, "martlet-load"), shape, "--codec", self.codec, "--host", host or self.hosts,
-                "--connections", str(connections), "--depth", str(depth), "--pid", pids, *self.words, *more]
+                "--connections", str(connections), "--depth", str(depth), "--pid", pids, "--keep", *self.words, *more]
 
     def load(self, shape, *more, host=None):
         """One run of martlet-load; calls that failed are counted in it."""

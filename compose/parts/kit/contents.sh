@@ -30,6 +30,7 @@ add_programs() {
     rm -r "$package"
     add_libraries "$1"
     compile_static launcher "$1/martlet"
+    ln -s martlet "$1/martlet-load"
     # 'martlet dashboard' runs it from the folder of the loader.
     ln -s ../martlet "$1/lib/martlet-update-server"
     install -m 755 "$root/compose/parts/kit/martlet-remote" "$1/"

@@ -10,15 +10,15 @@ readonly debug_flags=(-debug-info-format none --disable-index-store --disable-xc
 # The functions build_debug, build_shipped and build_release set $binaries to the folder of the programs.
 # They export it as MARTLET_BINARIES, and build nothing if that is set, so nested scripts use one build.
 
-# Builds all programs, with the simulator and the load generator.
+# Builds all programs, with the simulator.
 build_debug() { build_programs debug "${debug_flags[@]}"; }
 
 shipped_programs() {
     find "$root/Sources" -mindepth 2 -maxdepth 2 -name 'martlet*' ! -path '*/Sources/testing/*' -printf '%f '
 }
 
-# Builds only the programs that are in the package, and the load generator, which adds a few seconds.
-build_shipped() { MARTLET_TARGETS="$(shipped_programs) martlet-load" build_debug; }
+# Builds only the programs that are in the package.
+build_shipped() { MARTLET_TARGETS=$(shipped_programs) build_debug; }
 
 # Builds only the programs that are in the package. The stages of a soak share the build of all programs.
 build_shipped_release() {

@@ -4,7 +4,7 @@
 source "$root/compose/parts/shell/cache.sh"
 
 # find_released COMMIT: sets $released to the folder of that commit's programs, from its debug build.
-# It leaves out the simulator and the load generator, which no release ships.
+# It leaves out the simulator and the load generator, which no test needs.
 find_released() {
     local commit=$1 program
     local tree=$state/released/$commit.tree log=$state/released/$commit.log

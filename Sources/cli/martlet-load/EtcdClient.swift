@@ -9,6 +9,7 @@ final class EtcdClient: LoadClient {
     private enum Method: String, CaseIterable {
         case put = "KV/Put"
         case range = "KV/Range"
+        case delete = "KV/DeleteRange"
         case txn = "KV/Txn"
         case grant = "Lease/LeaseGrant"
         case keepAlive = "Lease/LeaseKeepAlive"
@@ -60,9 +61,10 @@ final class EtcdClient: LoadClient {
             FastPath.appendBytesField(field: 1, key.span, to: &body)
             if isSerializable { FastPath.appendVarintField(field: 7, Int64(1), to: &body) }
             return call(.range, body)
-        case .range(let from, let end):
+        case .range(let from, let end), .delete(let from, let end):
             FastPath.appendBytesField(field: 1, from.span, to: &body)
             FastPath.appendBytesField(field: 2, end.span, to: &body)
+            if case .delete = request { return call(.delete, body) }
             return call(.range, body)
         case .txn(let key, let value):
             EtcdClient.txn(key, value, to: &body)

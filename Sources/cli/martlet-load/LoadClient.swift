@@ -1,4 +1,5 @@
 import Base
+import CommandBase
 import EventLoop
 import RPC
 import TLS
@@ -12,6 +13,7 @@ enum LoadRequest {
     case range(from: [UInt8], below: [UInt8])
     /// Puts the key if it exists.
     case txn(key: [UInt8], value: [UInt8])
+    case delete(from: [UInt8], below: [UInt8])
     /// A transaction that is already encoded.
     case plan([UInt8])
     case grant(lease: Int64, ttl: Int64)
@@ -43,20 +45,22 @@ enum LoadCodec: String, CaseIterable {
     case martlet
     /// gRPC over HTTP/2, as used by etcd's own clients.
     case etcd
-
-    func makeClient(on stream: Stream, _ keyring: Keyring?, dialling address: Address)
-        -> any LoadClient
-    {
-        switch self {
-        case .martlet: NativeClient(stream, Security(keyring, dialling: address))
-        case .etcd: EtcdClient(stream, Security(keyring, dialling: address))
-        }
-    }
 }
 
 extension Plan {
     /// The timeout for the protocol handshake.
     private static let handshakeTimeout = Instant.Span.seconds(10)
+
+    func security(dialling address: Address) -> Security? {
+        Security(keyring, dialling: address, over: transport, isStore: codec == .martlet)
+    }
+
+    private func makeClient(on stream: Stream, dialling address: Address) -> any LoadClient {
+        switch codec {
+        case .martlet: NativeClient(stream, security(dialling: address), authentication)
+        case .etcd: EtcdClient(stream, security(dialling: address))
+        }
+    }
 
     /// Makes one of the connections; they are spread over the addresses.
     func dial(
@@ -67,7 +71,7 @@ extension Plan {
         _ = Connect.start(on: loop, to: address) { outcome in
             switch outcome {
             case .success(let stream):
-                let client = codec.makeClient(on: stream, keyring, dialling: address)
+                let client = makeClient(on: stream, dialling: address)
                 use(client)
                 limitGreeting(of: client, on: loop) {
                     fail("\(address) does not respond. Check that it uses --codec \(codec)")
@@ -94,23 +98,33 @@ extension Plan {
 /// A client for the native protocol.
 final class NativeClient: LoadClient {
     private let connection: Connection
+    private(set) var isReady = false
     var onReady: () -> Void = {}
     var onResponse: (UInt32, String?) -> Void = { _, _ in }
     var onWatchCreated: () -> Void = {}
     var onEvent: (Bytes) -> Void = { _ in }
     var onLost: (String) -> Void = { _ in }
 
-    init(_ stream: Stream, _ security: Security?) {
-        let settings = RPC::Settings(software: "martlet-load/0.3.0")
-        connection = Connection(stream, .caller, settings, security)
-        connection.onReady = { [unowned self] _, _ in onReady() }
+    static var settings: RPC::Settings {
+        RPC::Settings(software: "martlet-load/\(Program.version)")
+    }
+
+    init(_ stream: Stream, _ security: Security?, _ authentication: InitialCall?) {
+        connection = Connection(stream, .caller, NativeClient.settings, security)
+        connection.onReady = { [unowned self] connection, _ in
+            guard let call = authentication else { return becomeReady() }
+            _ = connection.open(call.method) { $0 += call.body }
+        }
         // A strong capture, because unowned is costly per response. The connection releases it on
         // close.
         connection.onFrame = { [self] in handle($1, $2) }
         connection.onClose = { [unowned self] _, reason in onLost("\(reason)") }
     }
 
-    var isReady: Bool { connection.isReady }
+    private func becomeReady() {
+        isReady = true
+        onReady()
+    }
 
     func send(_ request: LoadRequest) -> UInt32? {
         switch request {
@@ -133,6 +147,10 @@ final class NativeClient: LoadClient {
                 let isThere = Compare(result: .greater, target: .version, key: key)
                 let put = Operation(operation: .put(PutRequest(key: key, value: value)))
                 TxnRequest(compare: [isThere], success: [put]).encode(into: &$0)
+            }
+        case .delete(let from, let end):
+            connection.open(.deleteRange) {
+                DeleteRangeRequest(key: from, rangeEnd: end).encode(into: &$0)
             }
         case .plan(let body): connection.open(.txn) { $0 += body }
         case .grant(let lease, let ttl):
@@ -157,9 +175,10 @@ final class NativeClient: LoadClient {
 
     private func handle(_ header: FrameHeader, _ body: Bytes) {
         switch header.type {
-        case .response: onResponse(header.stream, nil)
+        case .response: if isReady { onResponse(header.stream, nil) } else { becomeReady() }
         case .error:
-            onResponse(header.stream, (try? WireError(decoding: body))?.message ?? "?")
+            let message = (try? WireError(decoding: body))?.message ?? "?"
+            if isReady { onResponse(header.stream, message) } else { onLost(message) }
         case .stream:
             connection.consumed(body.count, on: header.stream)
             // WatchResponse: created 2, events 3.

@@ -4,13 +4,16 @@
 /// `Fanout` the watch workload and `Expiry` the lease workload. Each connection is a `LoadClient`, for
 /// the native protocol or for etcd's gRPC API.
 ///
-/// Imports: `RPC`, `Wire`, `TLS`, `Omaha`, `ReleaseBundle`, `Fetch`, `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never:
-/// `Store`, or the `Client` library.
+/// `LoadRun` finds the store with the CLI's code, and removes the keys afterwards. The load itself does
+/// not go through `Client`, which would retry and fail over.
+///
+/// Imports: `CommandBase`, `Client`, `Daemon`, `RPC`, `Wire`, `TLS`, `Omaha`, `ReleaseBundle`, `Fetch`,
+/// `EventLoop`, `Base`, `CLinux`, ArgumentParser, Glibc. Never: `Store`.
 import ArgumentParser
 import Base
+import CommandBase
 import EventLoop
 import Glibc
-import TLS
 
 @main
 struct MartletLoad: ParsableCommand {
@@ -18,9 +21,14 @@ struct MartletLoad: ParsableCommand {
         commandName: "martlet-load",
         abstract: "Benchmark a store: measure throughput, latency and CPU time per operation.",
         discussion: """
-            Each connection keeps --depth requests in flight. Connections are spread over the hosts.
+            It finds the cluster and its credentials as 'martlet' does. Each connection keeps --depth \
+            requests in flight, and the connections are spread over the hosts.
 
-              martlet-load put --host 127.0.0.1:2390 --connections 64 --depth 16
+            Its keys begin with 'martlet-load/'. A workload that reads writes them first. They are \
+            deleted at the end, also after Ctrl-C; their revisions remain until the next compaction.
+
+              martlet-load put --connections 64 --depth 16
+              martlet-load get --context staging --connections 16
               martlet-load fill --host unix:m1.sock --keys 1000000 --depth 256
               martlet-load watch --watchers 10000 --connections 10 --rate 20
               martlet-load failover --host m1:2390,m2:2390,m3:2390 --connections 3
@@ -28,7 +36,6 @@ struct MartletLoad: ParsableCommand {
               martlet-load put --codec etcd --host 127.0.0.1:2379 --connections 64
               martlet-load mixed --connections 10 --rate 20000
               martlet-load put --connections 64 --depth 16 --plot put.svg --compare 127.0.0.1:2379
-              martlet-load put --ca ca.crt --cert client-a.crt --key client-a.key
               martlet-load omaha --machines 10000
             """)
 
@@ -51,21 +58,6 @@ struct MartletLoad: ParsableCommand {
 
     @Option(help: "Protocol: martlet, or etcd (gRPC).")
     var codec = "martlet"
-
-    @Option(
-        help: ArgumentHelp(
-            "Comma-separated member addresses, as host:port or unix:/path.",
-            valueName: "addresses"))
-    var host = "127.0.0.1:2390"
-
-    @Option(help: ArgumentHelp("Use TLS and trust this CA certificate (PEM).", valueName: "file"))
-    var ca: String?
-
-    @Option(help: ArgumentHelp("Client certificate (PEM). Requires --ca.", valueName: "file"))
-    var cert: String?
-
-    @Option(help: ArgumentHelp("Private key of the client certificate (PEM).", valueName: "file"))
-    var key: String?
 
     @Option(help: "Number of connections.")
     var connections = 1
@@ -132,8 +124,15 @@ struct MartletLoad: ParsableCommand {
 
     private var otherHosts: String { compare ?? compareAlias ?? "" }
 
-    @Flag(help: "Print each result as one line of JSON.")
-    var json = false
+    @Flag(
+        help: ArgumentHelp(
+            "For a store that holds nothing else: use keys of digits alone, and neither write them "
+                + "first nor delete them. 'fill --keep' prepares them for later runs."))
+    var keep = false
+
+    @OptionGroup var globalOptions: GlobalOptions
+
+    private var json: Bool { globalOptions.json }
 
     func validate() throws {
         guard (1...1_000_000).contains(machines) else {
@@ -171,26 +170,45 @@ struct MartletLoad: ParsableCommand {
                 "--connections, --depth, --keys, --key-size, --watchers, --leases and --seconds "
                     + "must be at least 1, and --value-size at least 0")
         }
-        guard host.contains(where: { $0 != "," }) else {
-            throw ValidationError("--host needs at least one address")
+        guard codec == .martlet || globalOptions.host != nil else {
+            throw ValidationError("--codec etcd needs etcd's address in --host")
+        }
+        let leastKeySize = LoadRun.prefix(seed: 0).count + "\(max(keys, Load.planLength))".count
+        guard keep || keySize >= leastKeySize else {
+            throw ValidationError(
+                "--key-size must be at least \(leastKeySize), to hold this run's prefix and the "
+                    + "key's number. Shorter keys need --keep")
         }
         guard depth <= 16_000 else { throw ValidationError("--depth must be at most 16000") }
     }
 
     func run() throws {
         guard shape != "omaha" else {
-            // The default is the store's port.
-            let server =
-                host == "127.0.0.1:2390"
-                ? "127.0.0.1:2388" : host.contains(":") ? host : host + ":2388"
+            let host = globalOptions.host ?? "127.0.0.1"
+            let server = host.contains(":") ? host : host + ":2388"
             return try OmahaLoad(
                 url: "http://\(server)/v1/update", machines: machines, group: group
             ).run()
         }
+        let run = LoadRun(globalOptions, keepsKeys: keep)
+        let outcome = Result { try perform(run) }
+        var failures = run.removeKeys()
+        if run.isInterrupted {
+            failures.insert("interrupted", at: 0)
+        } else if case .failure(let error) = outcome {
+            let command = error as? CommandError
+            if error is ValidationError { throw error }
+            if let command, command.kind == .usage { throw ValidationError(command.message) }
+            failures.insert(command?.message ?? "\(error)", at: 0)
+        }
+        guard failures.isEmpty else { throw Failure(description: failures.joined(separator: "; ")) }
+    }
+
+    /// Without a store.
+    private var plan: Plan {
         var plan = Plan()
         plan.shape = LoadWorkload(rawValue: shape)!
         plan.codec = LoadCodec(rawValue: codec)!
-        plan.addresses = try addresses(host)
         plan.connections = connections
         plan.depth = depth
         plan.keys = keys
@@ -202,22 +220,42 @@ struct MartletLoad: ParsableCommand {
         plan.leases = leases
         plan.ttl = ttl
         plan.rate = rate ?? (plan.shape == .failover ? 1_000 : nil)
-        plan.keyring = try keyring(for: plan.codec)
+        return plan
+    }
+
+    private func perform(_ run: LoadRun) throws {
         let members = (processes ?? "").split(separator: ",").compactMap { Int32($0) }
+        let counters = try addresses(metrics)
+        let ours = Subject(plan: try run.connect(plan), members: members, metrics: counters)
         switch plan.shape {
-        case .watch: return try fanOut(plan, members)
-        case .lease: return try expire(plan, members)
+        case .watch: return try fanOut(ours.plan, members, on: run.loop)
+        case .lease: return try expire(ours.plan, members, on: run.loop)
         default: break
         }
-        let ours = Subject(plan: plan, members: members, metrics: try addresses(metrics))
+        var subjects = [ours]
+        if !otherHosts.isEmpty {
+            var other = plan
+            other.codec = plan.codec == .etcd ? .martlet : .etcd
+            subjects.append(Subject(plan: try run.connect(other, hosts: otherHosts)))
+        }
+        for subject in subjects where plan.shape.readsKeys && !keep {
+            try fill(subject.plan, on: run.loop)
+        }
         guard let plot else {
-            _ = try measure(ours)
+            _ = try measure(ours, on: run.loop)
             return
         }
-        plan.codec = plan.codec == .etcd ? .martlet : .etcd
-        plan.addresses = try addresses(otherHosts)
-        plan.keyring = try keyring(for: plan.codec)
-        try draw(plan.addresses.isEmpty ? [ours] : [ours, Subject(plan: plan)], into: plot)
+        try draw(subjects, into: plot, on: run.loop)
+    }
+
+    private func fill(_ plan: Plan, on loop: Loop) throws {
+        var plan = plan
+        (plan.shape, plan.connections, plan.depth, plan.rate) = (.fill, 1, 256, nil)
+        let load = Load(plan, on: loop)
+        try load.run()
+        if let error = load.firstError {
+            throw Failure(description: "cannot write the keys to read: \(error)")
+        }
     }
 
     /// A store, its load, and where to see what that costs it.
@@ -227,13 +265,13 @@ struct MartletLoad: ParsableCommand {
         var metrics: [Address] = []
     }
 
-    private func measure(_ subject: Subject) throws -> Figures {
+    private func measure(_ subject: Subject, on loop: Loop) throws -> Figures {
         let (plan, members) = (subject.plan, subject.members)
         let synced = try Syncs.count(at: subject.metrics)
-        let load = Load(plan, on: Loop())
+        let load = Load(plan, on: loop)
         var before = Usage(of: members)
         load.onMeasure = { before = Usage(of: members) }
-        load.run()
+        try load.run()
         let usage = Usage(of: members).since(before)
         // A member that is gone by now does not take the other figures with it.
         let syncs = Result {
@@ -241,6 +279,7 @@ struct MartletLoad: ParsableCommand {
         }
         let figures = Figures(load, usage, counted: !members.isEmpty, syncs: try? syncs.get())
         print(json ? figures.json : figures.words)
+        fflush(nil)
         _ = try syncs.get()
         if load.errors > 0, plan.shape != .failover {
             let first = load.firstError ?? ""
@@ -249,7 +288,7 @@ struct MartletLoad: ParsableCommand {
         return figures
     }
 
-    private func draw(_ subjects: [Subject], into path: String) throws {
+    private func draw(_ subjects: [Subject], into path: String, on loop: Loop) throws {
         // Before the runs, which take a while; what is there stays until they are over.
         try write("", to: path, mode: "a")
         var curves = subjects.map { Plot.Curve(name: $0.plan.codec.rawValue) }
@@ -258,7 +297,7 @@ struct MartletLoad: ParsableCommand {
             for (place, var subject) in subjects.enumerated() {
                 subject.plan.depth = (calls + connections - 1) / connections
                 subject.plan.connections = calls / subject.plan.depth
-                let figures = try measure(subject)
+                let figures = try measure(subject, on: loop)
                 guard figures.p50 > 0 else {
                     throw Failure(description: "no request completed in time; increase --seconds")
                 }
@@ -277,11 +316,11 @@ struct MartletLoad: ParsableCommand {
         throw Failure(description: "cannot write '\(path)': \(reason)")
     }
 
-    private func fanOut(_ plan: Plan, _ members: [Int32]) throws {
-        let fanout = Fanout(plan, on: Loop())
+    private func fanOut(_ plan: Plan, _ members: [Int32], on loop: Loop) throws {
+        let fanout = Fanout(plan, on: loop)
         var before = Usage(of: members)
         fanout.onMeasure = { before = Usage(of: members) }
-        fanout.run()
+        try fanout.run()
         let usage = Usage(of: members).since(before)
         if let error = fanout.firstError { throw Failure(description: error) }
         let created = fanout.allCreated.since(fanout.began)
@@ -303,11 +342,11 @@ struct MartletLoad: ParsableCommand {
             ]).text(json: json))
     }
 
-    private func expire(_ plan: Plan, _ members: [Int32]) throws {
-        let expiry = Expiry(plan, on: Loop())
+    private func expire(_ plan: Plan, _ members: [Int32], on loop: Loop) throws {
+        let expiry = Expiry(plan, on: loop)
         var before = Usage(of: members)
         expiry.onMeasure = { before = Usage(of: members) }
-        expiry.run()
+        try expiry.run()
         let usage = Usage(of: members).since(before)
         if let error = expiry.firstError { throw Failure(description: error) }
         let refreshed = expiry.allRefreshed.since(expiry.allGranted)
@@ -339,39 +378,6 @@ struct MartletLoad: ParsableCommand {
 
     private func each(_ microseconds: UInt64, _ count: Int) -> String {
         "\(round3(Double(microseconds) / Double(max(1, count))))"
-    }
-
-    private func keyring(for codec: LoadCodec) throws -> Keyring? {
-        guard let ca else {
-            guard cert == nil, key == nil else {
-                throw ValidationError("--cert and --key need --ca")
-            }
-            return nil
-        }
-        do throws(CertificateError) {
-            var papers: CertifiedKey?
-            if let cert, let key {
-                papers = try CertifiedKey(
-                    chain: Certificate.all(pem: read(cert).span),
-                    key: PrivateKey(pem: read(key).span))
-            }
-            return Keyring(
-                try TLSContext(
-                    certifiedKey: papers, authorities: Certificate.all(pem: read(ca).span),
-                    offering: codec == .etcd ? "h2" : ALPN.name))
-        } catch {
-            throw ValidationError("cannot use the certificates: \(error)")
-        }
-    }
-
-    /// What is in a file; nothing when it cannot be read, which is then no certificate.
-    private func read(_ path: String) -> [UInt8] {
-        let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return [] }
-        defer { close(file) }
-        return unsafe [UInt8](unsafeUninitializedCapacity: TLS::Limits.file) { buffer, count in
-            unsafe count = max(0, Glibc.read(file, buffer.baseAddress, buffer.count))
-        }
     }
 
     private func addresses(_ text: String) throws -> [Address] {

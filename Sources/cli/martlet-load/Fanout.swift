@@ -25,24 +25,28 @@ final class Fanout {
     private var isOver = false
     var onMeasure: () -> Void = {}
 
-    private static let key = Array("martlet-load/fanout".utf8)
+    private let key: [UInt8]
 
     init(_ plan: Plan, on loop: Loop) {
         self.plan = plan
         self.loop = loop
+        key = plan.prefix + Array("fanout".utf8)
     }
 
     /// Events that all watches together should have been told.
     var expected: Int { acknowledged * plan.watchers }
 
-    func run() {
+    func run() throws {
         for place in 0...plan.connections {
             plan.dial(place, on: loop, then: use) { self.fail($0) }
         }
-        _ = loop.run(for: .seconds(3600)) { self.isOver }
-        pace = nil
-        for listener in listeners { listener.close() }
-        writer?.close()
+        defer {
+            for listener in listeners { listener.close() }
+            writer?.close()
+        }
+        try plan.run(
+            on: loop, until: { isOver }, stop: { (pace, isOver) = (nil, true) },
+            isDrained: { acknowledged == puts || firstError != nil })
     }
 
     private func use(_ client: any LoadClient) {
@@ -77,7 +81,7 @@ final class Fanout {
     private func watch(on client: any LoadClient) {
         guard asked < plan.watchers else { return }
         asked += 1
-        if !client.watch(Fanout.key) { fail("cannot create a watch") }
+        if !client.watch(key) { fail("cannot create a watch") }
     }
 
     private func watching(on client: any LoadClient) {
@@ -130,7 +134,7 @@ final class Fanout {
         var value: [UInt8] = []
         value.append(little: due.nanoseconds)
         value += [UInt8](repeating: 0x76, count: max(0, plan.valueSize - 8))
-        guard writer?.send(.put(key: Fanout.key, value: value)) != nil else {
+        guard writer?.send(.put(key: key, value: value)) != nil else {
             return fail("cannot send a put")
         }
         puts += 1

@@ -34,6 +34,7 @@ enum LoadWorkload: String, CaseIterable {
 extension LoadWorkload {
     /// Whether the run ends after one request per key or lease.
     var isEachOnce: Bool { self == .fill || self == .leaseGrant }
+    var readsKeys: Bool { [.get, .getSerializable, .range, .txn, .mixed].contains(self) }
 }
 
 struct Plan {
@@ -57,6 +58,26 @@ struct Plan {
     var ttl: Int64 = 20
     /// With it, all but unix sockets are spoken to with TLS.
     var keyring: Keyring?
+    /// It says which certificate a member must have.
+    var transport: any Transport = DirectTransport()
+    var authentication: InitialCall?
+    /// Every key begins with it.
+    var prefix: [UInt8] = []
+    var isInterrupted: () -> Bool = { false }
+
+    /// Only a transaction of system keys may be as large as the scheduler's.
+    var writtenPrefix: [UInt8] { (shape == .plan ? [0] : []) + prefix }
+
+    /// Runs the loop until the workload is over, and then until its writes are answered: one that
+    /// is still under way could follow the deletion of the keys.
+    func run(on loop: Loop, until isOver: () -> Bool, stop: () -> Void, isDrained: () -> Bool)
+        throws
+    {
+        _ = loop.run(for: .seconds(3600)) { isOver() || isInterrupted() }
+        stop()
+        _ = loop.run(for: .seconds(10)) { isDrained() }
+        if isInterrupted() { throw Failure(description: "interrupted") }
+    }
 }
 
 /// A closed loop: every worker has `depth` calls under way, and makes the next when one has ended. Or an
@@ -103,19 +124,24 @@ final class Load {
     init(_ plan: Plan, on loop: Loop) {
         self.plan = plan
         self.loop = loop
-        digits = [UInt8](repeating: 0x30, count: plan.keySize)
+        digits = plan.prefix + [UInt8](repeating: 0x30, count: plan.keySize - plan.prefix.count)
         generator = SeededGenerator(seed: plan.seed, name: "load")
         var bytes = SeededGenerator(seed: plan.seed, name: "value")
         value = (0..<plan.valueSize).map { _ in UInt8(truncatingIfNeeded: bytes.next()) }
     }
 
     /// Runs the plan to its end.
-    func run() {
+    func run() throws {
         for place in 0..<plan.connections {
             plan.dial(place, on: loop, then: use) { self.fail($0, fatal: true) }
         }
-        _ = loop.run(for: .seconds(3600)) { self.isOver }
-        pace = nil
+        defer {
+            pace = nil
+            for worker in workers { worker.client.close() }
+        }
+        try plan.run(
+            on: loop, until: { isOver }, stop: finish,
+            isDrained: { workers.allSatisfy(\.due.isEmpty) })
     }
 
     private func use(_ client: any LoadClient) {
@@ -128,13 +154,14 @@ final class Load {
     }
 
     private func lost(_ worker: Worker, _ reason: String) {
-        guard !isOver else { return }
         workers.removeAll { $0 === worker }
+        guard !isOver else { return }
         fail("connection lost: \(reason)", fatal: plan.shape != .failover || workers.isEmpty)
     }
 
     private func greeted() {
-        guard workers.count == plan.connections, workers.allSatisfy(\.client.isReady) else {
+        guard !isOver, workers.count == plan.connections, workers.allSatisfy(\.client.isReady)
+        else {
             return
         }
         if let rate = plan.rate {
@@ -164,6 +191,7 @@ final class Load {
     }
 
     private func measure() {
+        guard !isOver else { return }
         latencies.reset()
         isMeasuring = true
         began = loop.now
@@ -178,10 +206,10 @@ final class Load {
     }
 
     private func finish() {
+        guard !isOver else { return }
         ended = loop.now
         if isMeasuring { longestGap = max(longestGap, ended.since(lastAnswer)) }
         isOver = true
-        for worker in workers { worker.client.close() }
     }
 
     private func fail(_ words: String, fatal: Bool) {
@@ -235,8 +263,8 @@ final class Load {
 
     private func transaction(_ number: Int) -> [UInt8] {
         let operations = (0..<Load.planLength).map { place in
-            let unit = key(number * Load.planLength + place)
-            let key = SystemKeys.assignments + Array("m\(place % 100)/".utf8) + unit
+            let unit = key(number * Load.planLength + place).dropFirst(plan.prefix.count)
+            let key = plan.writtenPrefix + Array("m\(place % 100)/".utf8) + unit
             return Operation(operation: .put(PutRequest(key: key, value: value)))
         }
         let machines = (0..<100).map { machine in
@@ -245,11 +273,11 @@ final class Load {
         return TxnRequest(compare: machines, success: operations).encoded
     }
 
-    /// Key number `number`: digits, padded at the left to the size that is wanted.
+    /// Key number `number`: the prefix and digits, padded at the left to the size that is wanted.
     private func key(_ number: Int) -> [UInt8] {
         var rest = number
         var place = plan.keySize - 1
-        while place >= 0, rest > 0 || plan.keySize - place <= longest {
+        while place >= plan.prefix.count, rest > 0 || plan.keySize - place <= longest {
             digits[place] = 0x30 + UInt8(rest % 10)
             rest /= 10
             place -= 1
@@ -263,6 +291,7 @@ final class Load {
         lastHeard = ObjectIdentifier(worker)
         guard let due = worker.due.remove(number) else { return }
         answered += 1
+        guard !isOver else { return }
         if let fault {
             fail("request failed: \(fault)", fatal: false)
         } else if isMeasuring {
@@ -270,7 +299,6 @@ final class Load {
             longestGap = max(longestGap, loop.now.since(lastAnswer))
             lastAnswer = loop.now
         }
-        guard !isOver else { return }
         if plan.rate == nil { ask(worker, due: loop.now) }
         if plan.shape.isEachOnce, answered == (plan.shape == .fill ? plan.keys : plan.leases) {
             finish()

@@ -11,6 +11,8 @@ final class Expiry {
     private var granted = 0
     private var asked = 0
     private var refreshed = 0
+    /// The leases of others, when all of ours were alive.
+    private var others: Int?
     private var timer: Timer?
     private var isOver = false
     private(set) var firstError: String?
@@ -34,32 +36,37 @@ final class Expiry {
         self.loop = loop
     }
 
-    func run() {
-        let settings = RPC::Settings(software: "martlet-load/0.1.0")
+    func run() throws {
         _ = Connect.start(on: loop, to: plan.addresses[0]) { outcome in
             switch outcome {
             case .success(let stream):
-                self.use(
-                    Connection(
-                        stream, .caller, settings,
-                        Security(self.plan.keyring, dialling: self.plan.addresses[0])))
+                let security = self.plan.security(dialling: self.plan.addresses[0])
+                self.use(Connection(stream, .caller, NativeClient.settings, security))
             case .failure(let failure): self.fail(failure.description)
             }
         }
-        _ = loop.run(for: .seconds(3600)) { self.isOver }
-        connection?.close()
+        defer {
+            timer?.close()
+            connection?.close()
+        }
+        try plan.run(on: loop, until: { isOver }, stop: { isOver = true }, isDrained: { true })
     }
 
     private func use(_ connection: Connection) {
         self.connection = connection
-        connection.onReady = { _, _ in
-            self.began = self.loop.now
-            for _ in 0..<1_024 { self.grant() }
+        connection.onReady = { connection, _ in
+            guard let call = self.plan.authentication else { return self.begin() }
+            _ = connection.open(call.method) { $0 += call.body }
         }
         connection.onFrame = { self.took($1, $2) }
         connection.onClose = { _, reason in
             if !self.isOver { self.fail("connection lost: \(reason)") }
         }
+    }
+
+    private func begin() {
+        began = loop.now
+        for _ in 0..<1_024 { grant() }
     }
 
     private func fail(_ words: String) {
@@ -86,6 +93,7 @@ final class Expiry {
             return fail((try? WireError(decoding: body))?.message ?? "request failed")
         }
         switch header.method {
+        case .authenticate: begin()
         case .leaseGrant:
             granted += 1
             if granted == plan.leases { refresh() } else { grant() }
@@ -122,10 +130,12 @@ final class Expiry {
         guard let status = try? StatusResponse(decoding: body) else {
             return fail("cannot decode the status response")
         }
-        if status.leases < plan.leases, firstGone == .zero { firstGone = loop.now }
-        guard status.leases > 0 else {
+        let others = self.others ?? max(0, Int(status.leases) - plan.leases)
+        self.others = others
+        let left = Int(status.leases) - others
+        if left < plan.leases, firstGone == .zero { firstGone = loop.now }
+        guard left > 0 else {
             allGone = loop.now
-            timer?.close()
             isOver = true
             return
         }
