@@ -29,6 +29,8 @@ package enum Limits {
     static let links = 256
     /// Entries of one list: labels, ports, names.
     package static let list = 64
+    /// The volumes of one unit, and all mounts of a Compose service.
+    package static let volumes = 256
     /// Instances of a template.
     package static let count = 10_000
     /// Thousandths of a core, and bytes, that one unit may ask for.

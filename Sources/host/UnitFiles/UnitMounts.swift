@@ -9,7 +9,7 @@ struct UnitMounts {
         var line: Int
     }
 
-    /// At most `Limits.list`, each once. One is enough to keep a unit on its machine.
+    /// At most `Limits.volumes`, each once. One is enough to keep a unit on its machine.
     private(set) var volumes: [UnitVolume] = []
     private(set) var hostPaths: [HostPath] = []
 
@@ -117,7 +117,7 @@ struct UnitMounts {
     }
 
     private mutating func add(_ volume: UnitVolume) {
-        guard volumes.count < Limits.list else { return }
+        guard volumes.count < Limits.volumes else { return }
         let volume = UnitVolume(volume.kind, String(volume.name.prefix(Limits.name)))
         if !volumes.contains(volume) { volumes.append(volume) }
     }

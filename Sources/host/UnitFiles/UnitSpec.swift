@@ -276,15 +276,15 @@ package struct UnitSpec: Equatable, Sendable {
         default: preconditionFailure("the option '\(key)' is in the table but has no parser")
         }
         guard !hasOverlongList else {
-            throw UnitFault("too many values: a list option can have at most \(Limits.list)")
+            throw UnitFault("too many values: \(key)= can have at most \(Limits.list)")
         }
     }
 
     private var hasOverlongList: Bool {
         let longest = max(
             machineOf.count, metadata.count, conflicts.count, replaces.count, ports.count)
-        return max(longest, prefer.count, avoid.count, secretMounts.count, publicPorts.count)
-            > Limits.list
+        let secrets = secretMounts.count { $0.target != SecretVariable.credential }
+        return max(longest, prefer.count, avoid.count, secrets, publicPorts.count) > Limits.list
     }
 
     /// Several values for one label are alternatives.

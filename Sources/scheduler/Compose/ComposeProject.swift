@@ -91,6 +91,10 @@ package struct ComposeProject {
                 {
                     throw reference.error("two secrets have the name '\(secret.name)'; rename one")
                 }
+                guard found.count <= Limits.secrets else {
+                    throw reference.error(
+                        "the services have more than \(Limits.secrets) different 'secrets'")
+                }
             }
         }
         return found.values.sorted { $0.name < $1.name }

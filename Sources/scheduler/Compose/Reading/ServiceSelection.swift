@@ -90,12 +90,13 @@ struct ServiceSelection {
             guard !values.entries.isEmpty else { continue }
             result.set(key, (node[key] ?? node).child(key, .map(values)))
         }
-        for key in ["ports", "volumes", "secrets", "configs"] {
+        for (key, limit) in Limits.entries {
             try result.update(key) { list in
-                guard try list.items().count <= Limits.list else {
-                    throw list.error("'\(key)' has more than \(Limits.list) entries")
+                let unique = Merge.unique(try list.items())
+                guard unique.count <= limit else {
+                    throw list.error("'\(key)' has more than \(limit) entries")
                 }
-                return list.with(.list(Merge.unique(try list.items())))
+                return list.with(.list(unique))
             }
         }
         return result
