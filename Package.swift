@@ -728,7 +728,8 @@ let package = Package(
             ["VolumeFiles", "Volumes", "UnitFiles", "Daemon", "EventLoop", "Wire", "Base"]),
         tests("PlacementTests", ["Placement", "Readiness", "UnitFiles", "Base"]),
         tests(
-            "RecordsTests", ["Records", "ClusterModel", "Placement", "UnitFiles", "Wire", "Base"]),
+            "RecordsTests",
+            ["Records", "ClusterModel", "Placement", "UnitFiles", "Store", "MVCC", "Wire", "Base"]),
         tests(
             "SchedulingTests", ["Scheduling", "Placement", "Records", "UnitFiles", "Wire", "Base"]),
         tests(
@@ -744,7 +745,11 @@ let package = Package(
                 "Problems", "VolumeControl",
             ]),
         tests(
-            "LeadingTests", ["Leading", "Scheduling", "Timeline", "ClusterModel", "Wire", "Base"]),
+            "LeadingTests",
+            [
+                "Leading", "Scheduling", "Timeline", "Problems", "Records", "ClusterModel", "Wire",
+                "Base",
+            ]),
         tests("TunnelsTests", ["Tunnels", "Client", "EventLoop", "Wire", "Base"]),
         tests(
             "TicketsTests",

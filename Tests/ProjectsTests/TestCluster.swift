@@ -42,8 +42,11 @@ struct TestCluster {
     func rollback(to version: UInt64?, secrets: Set<String> = []) throws(PlanRefusal) -> Rollback {
         let history = DeploymentHistory(of: "shop", view)
         let key = try Rollback.target(version, in: history).unitsKey
+        let pairs = store.values.filter { $0.key.starts(with: key) }
+            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
         return try Rollback(
-            to: version, in: history, units: store[key], secrets: secrets, by: "ann",
+            to: version, in: history, units: DeploymentHistory.joined(pairs), secrets: secrets,
+            by: "ann",
             id: 1_000 + second, at: now)
     }
 
@@ -85,7 +88,12 @@ struct TestCluster {
     }
 
     mutating func commit(_ writes: [GuardedWrite]) {
-        for request in GuardedWrite.transactions(writes) { transact(request) }
+        var requests = GuardedWrite.transactions(writes)
+        while let request = requests.first {
+            transact(request)
+            let revision = request.success.last.flatMap { store[$0.key]?.modRevision } ?? 0
+            requests = requests.dropFirst().map { $0.following(request, storedAt: revision) }
+        }
     }
 
     @discardableResult
@@ -110,8 +118,12 @@ struct TestCluster {
     private mutating func tick() {
         second += 1
         report()
-        for step in controller.step(view, at: now, time: now) { transact(step.transaction) }
-        for request in DeploymentHistory.upkeep(view) { transact(request) }
+        for step in controller.step(view, at: now, time: now) {
+            for part in step.transaction.divided(keepingLast: step.atomicCount) { transact(part) }
+        }
+        for (_, request) in DeploymentHistory.upkeep(view) {
+            for part in request.divided(keepingLast: 1) { transact(part) }
+        }
         guard planner != nil else { return }
         while let plan = planner?.transaction(for: view, leader: "m1") { transact(plan) }
         for request in view.domainReportWrites(at: now) { transact(request) }
@@ -145,12 +157,13 @@ struct TestCluster {
     }
 
     mutating func transact(_ request: TxnRequest) {
-        #expect(holds(request))
+        let (refusal, isCurrent) = (request.refusal, holds(request))
+        #expect(refusal == nil && isCurrent)
         for operation in request.success {
             if case .put(let request)? = operation.operation { put(request.key, request.value) }
             guard case .deleteRange(let range)? = operation.operation else { continue }
             let end = range.rangeEnd.isEmpty ? range.key + [0] : range.rangeEnd
-            for key in store.keys
+            for key in range.rangeEnd.isEmpty ? [range.key] : Array(store.keys)
             where !key.lexicographicallyPrecedes(range.key) && key.lexicographicallyPrecedes(end) {
                 put(key, nil)
             }

@@ -1,5 +1,6 @@
 """A project's logs, usage, history and ports, from the CLI and from its page in Chromium. The tests run in order."""
 
+import base64
 import json
 import os
 import sys
@@ -11,7 +12,7 @@ from container_images import fetch
 from dashboard_pages import browser, serve
 from image_nodes import main, needs, node, reboot, rig, slow, until
 from project_commands import forwarded, press, running
-from releases import FOLDER, martlet, query, sh
+from releases import FOLDER, command, martlet, query, sh
 
 PROJECT = FOLDER / "diary"
 SCRIPT = r"""
@@ -195,6 +196,68 @@ def test_checks_and_hooks_have_the_variables_and_a_reboot_needs_no_store():
     martlet("health", "--wait", "--timeout", "2m")
     compose(folder, "down")
     assert sh("n2", "grep -rl 'plante[d]-0' /var/lib/martlet /run/systemd/martlet || true") == ""
+
+
+def transact(*operations):
+    done = rig(*command("store", "txn", "--json")[1:], stdin=json.dumps({"success": operations}))
+    return json.loads(done.stdout)["responses"]
+
+
+def keys_of(project):
+    """The system keys that name it, except those of the timeline and of problems."""
+    pairs = transact({"range": {"key": "\0", "end": "\1", "keys_only": True}})[0]["range"]["pairs"]
+    keys = [pair.get("key") or base64.b64decode(pair["key64"]).decode(errors="replace") for pair in pairs]
+    return [key[1:] for key in keys if project in key and not key.startswith(("\0events/", "\0health/problems/"))]
+
+
+@slow
+def test_a_large_project_is_deployed_rolled_back_and_removed():
+    """Its units exceed a transaction and a value, and its removal has more operations than the store takes at once."""
+    services = {f"s{number}": {"scale": 0, "env_file": "edition"} for number in range(66)}
+    for number in range(9):
+        services[f"s{number}"]["configs"] = ["large"]
+    services["web"] = {"command": WAIT, "env_file": "edition", "deploy": {"update_config": {"monitor": "1s"}}}
+    folder = create("bulky", services, {"large": "x" * 125_000}, configs={"large": {"file": "large"}})
+    for edition in (1, 2):
+        (folder / "edition").write_text(f"EDITION={edition}\n")
+        compose(folder, "up")
+    assert sum(key.startswith("history-units/") for key in keys_of("bulky")) > 2
+    compose(folder, "rollback", "--yes")
+    assert compose(folder, "exec", "-T", "web", "--", "sh", "-c", "echo $EDITION").stdout == "1\n"
+    compose(folder, "down")
+    until("nothing of it is left", lambda: not keys_of("bulky"))
+
+
+def field(number, value):
+    """One field of a protobuf message: a number, or bytes."""
+
+    def varint(rest):
+        return bytes([rest]) if rest < 128 else bytes([rest & 127 | 128]) + varint(rest >> 7)
+
+    if isinstance(value, int):
+        return varint(number << 3) + varint(value)
+    return varint(number << 3 | 2) + varint(len(value)) + value
+
+
+@slow
+def test_a_step_that_the_store_refuses_is_an_error():
+    """No command writes such a deployment: with its earlier run, the unit is larger than a value."""
+    run = field(4, b"\1" * 100)
+    service = field(1, b"web") + field(2, b"jammed:web.service") + field(4, 1) + field(9, run)
+    text = b"[Service]\nExecStart=/bin/true\n#".ljust((1 << 20) - 20, b"x")
+    values = {"jammed:web.service": field(1, field(1, text)), "jammed:": field(1, 1) + field(3, service)}
+    puts = [{"key": f"\0projects/{key}", "value64": base64.b64encode(value).decode()} for key, value in values.items()]
+    transact(*({"put": put} for put in puts))
+
+    def errors():
+        return [each for each in (query("health") or {}).get("problems", []) if each["kind"] == "write-refused"]
+
+    (problem,) = until("health has the error", errors)
+    assert problem["severity"] == "error" and problem["subject"] == "jammed", problem
+    assert "the value is larger" in problem["cause"], problem
+    assert "the value is larger" in martlet("rollout", "follow", "jammed", "--timeout", "2s", code=1).stderr
+    martlet("compose", "-p", "jammed", "down")
+    until("the error ends", lambda: not errors() and not keys_of("jammed"))
 
 
 def test_a_support_bundle_without_anything_fails():

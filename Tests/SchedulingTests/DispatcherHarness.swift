@@ -19,6 +19,10 @@ struct DispatcherHarness {
         send(.start)
         reply(.grant, .granted(lease: 7, ttl: 5))
         reply(.campaign, .elected(key: [1], token: 3))
+        load(stored)
+    }
+
+    mutating func load(_ stored: [KeyValue]? = nil) {
         let machine = MachineRecord(id: "2", cpu: 1_000, memory: 1 << 30, listen: "10.0.0.2:2385")
         let unit = DesiredUnitRecord(text: "[Service]\nExecStart=/bin/true\n", target: .launched)
         let usual = [KeyValue(key: SystemKeys.units + Array("a.service".utf8), value: unit.encoded)]

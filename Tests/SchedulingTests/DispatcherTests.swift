@@ -24,6 +24,17 @@ import Wire
         #expect(harness.calls.isEmpty && harness.watches == Dispatcher.prefixes.dropLast())
     }
 
+    @Test func aRefusedPlanIsReportedUntilOneIsStored() {
+        var harness = DispatcherHarness()
+        harness.reply(.commit, .failed(.invalidArgument, "too large"))
+        harness.load()
+        #expect(harness.dispatcher.refusal == "too large" && harness.calls[.commit] == nil)
+        harness.wait(1)
+        #expect(harness.dispatcher.refusal == "too large")
+        harness.reply(.commit, .committed(true))
+        #expect(harness.dispatcher.refusal == nil)
+    }
+
     @Test func aRestoreEndsTheLeadership() {
         var harness = DispatcherHarness()
         harness.send(.store(.clusterChanged))

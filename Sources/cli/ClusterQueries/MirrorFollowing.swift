@@ -12,7 +12,8 @@ extension ClusterMirror {
         _ what: String, in session: CommandContext, for span: Instant.Span?,
         remind: () -> Void = {}, until isOver: () -> Bool
     ) -> Bool {
-        let loop = session.loop
+        let (loop, refusals) = (session.loop, RefusalNotes(session))
+        defer { refusals.close() }
         let end = span.map { loop.now + $0 } ?? .never
         while !loop.run(for: min(Self.reminder, end.since(loop.now)), until: isOver) {
             guard loop.now < end, !loop.isStopping else { return false }

@@ -56,6 +56,8 @@ package final class RolloutFollower {
         mirror.onNotice = { [self, unowned mirror] _ in if mirror.isLoaded { cluster = mirror.view }
         }
         defer { mirror.close() }
+        let refusals = RefusalNotes(session)
+        defer { refusals.close() }
         let deadline = timeout.map { session.loop.now + $0 } ?? .never
         // A member of an earlier release drops the ID.
         var isReplaced: Bool { ![0, id].contains(rollout?.id) && id != 0 && rollout != nil }

@@ -102,17 +102,17 @@ package struct ComposeDownVerb: Verb {
             throw .failed("project '\(client.name)' was deployed again, so its volumes are kept")
         }
         let volumes = try plan(client, view)
-        var done: Set<String> = []
+        var done = Set(volumes.deletions.map(\.machine))
         var failures = volumes.offline.map {
             "'\($0)' is offline; if it is gone for good, give its copies up with 'martlet volume abandon'"
         }
-        for (machine, command) in volumes.deletions {
+        for (machine, command) in volumes.deletions where done.contains(machine) {
             session.terminal.show(bar: "deleting the volumes on \(machine)")
             do throws(CommandError) {
                 let exit = try MachineShell(machine, view, session).run(command) { _ in true }
                 guard exit.code == 0 else { throw .failed("on '\(machine)': \(exit.message)") }
-                done.insert(machine)
             } catch {
+                done.remove(machine)
                 failures.append(error.message)
             }
         }

@@ -12,6 +12,7 @@ final class DeploymentDisplay {
     private var printed: Set<[String]> = []
     private var lines: [DeploymentProgress.Line] = []
     private var isRollingBack = false
+    private var obstacle: String?
     private var lastLine: Instant
 
     private static let silence = Instant.Span.seconds(20)
@@ -21,7 +22,7 @@ final class DeploymentDisplay {
     }
 
     /// What the deployment waits for.
-    var open: String? { awaited?.text }
+    var open: String? { obstacle ?? awaited?.text }
 
     private var awaited: DeploymentProgress.Line? {
         let unfinished = lines.filter { !$0.isDone }
@@ -34,6 +35,9 @@ final class DeploymentDisplay {
             print("rolling back: \(cause)")
         }
         guard progress.outcome == nil else { return finish() }
+        if exchange(&obstacle, with: progress.obstacle) != obstacle, let obstacle {
+            print("\(obstacle); it keeps trying")
+        }
         guard exchange(&lines, with: progress.lines) != lines else { return }
         guard !session.terminal.canRedraw else { return draw() }
         for line in lines

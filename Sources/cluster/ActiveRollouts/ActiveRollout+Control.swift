@@ -15,6 +15,10 @@ extension ActiveRollout {
         switch subject {
         case .machines(let kind): return .control(kind)
         case .unit(let unit, let record): return .edit(unit, try edit(for: control, unit, record))
+        case .project(_, let record) where record.phase == .removing:
+            throw .failed(
+                "cannot \(control.verb) '\(name)': a removal runs until its services have stopped. "
+                    + "After that, 'martlet compose up' deploys the project again")
         case .project(let project, _):
             throw .failed(
                 "cannot \(control.verb) '\(name)': a Compose deployment runs until it is healthy, or "

@@ -62,11 +62,16 @@ package struct ActiveRollout: Equatable {
     init(project: String, _ record: ProjectRecord, in view: ClusterView, seesUnits: Bool) {
         let isReserved = RolloutKind.allCases.contains { $0.name == project }
         (subject, name) = (.project(project, record), isReserved ? "project/\(project)" : project)
-        what = "Compose deployment \(record.version)"
+        what =
+            record.phase == .removing ? "Compose removal" : "Compose deployment \(record.version)"
         if record.phase == .rollingBack { (state, reason) = (.rollingBack, record.cause) }
+        let deployment = DeploymentProgress(of: project, record, view)
+        if let obstacle = deployment.obstacle { (waiting, reason) = ("the store", obstacle) }
         guard seesUnits else { return }
-        let lines = DeploymentProgress(of: project, record, view).lines
-        progress = "\(lines.count(where: \.isDone)) of \(counted(lines.count, "service")) done"
+        let lines = deployment.lines
+        let count = record.phase == .removing ? Set(record.services.map(\.name)).count : lines.count
+        progress = "\(lines.count(where: \.isDone)) of \(counted(count, "service")) done"
+        guard deployment.obstacle == nil else { return }
         let open = lines.filter { !$0.isDone }
         let begun = open.filter { $0.state != .waiting }
         waiting = (begun.isEmpty ? open : begun).map(\.text).joined(separator: ", ")

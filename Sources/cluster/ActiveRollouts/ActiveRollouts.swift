@@ -1,5 +1,5 @@
-/// Whatever is rolling out, under one set of names: a release, a cloud-config, the deployment of a
-/// Compose project, or the rolling update of a unit.
+/// Whatever is rolling out, under one set of names: a release, a cloud-config, the deployment or
+/// removal of a Compose project, or the rolling update of a unit.
 ///
 /// - `ActiveRollout` describes one of them, and says which existing operation pauses, resumes or
 ///   aborts it.

@@ -1,6 +1,7 @@
 package import Base
 package import ClusterModel
 package import Plans
+internal import Projects
 internal import UnitFiles
 internal import Wire
 
@@ -25,7 +26,7 @@ package struct RolloutList: Equatable {
         rollouts = [RolloutKind.release, .config].compactMap(view.active).map {
             ActiveRollout($0, in: view, at: time)
         }
-        let deployments = view.projects.filter { [.deploying, .rollingBack].contains($1.phase) }
+        let deployments = view.projects.filter(\.value.isActive)
         rollouts += deployments.sorted { $0.key < $1.key }.map {
             ActiveRollout(project: $0.key, $0.value, in: view, seesUnits: seesUnits)
         }

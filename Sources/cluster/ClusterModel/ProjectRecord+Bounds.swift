@@ -1,10 +1,11 @@
 internal import UnitFiles
-internal import Wire
+package import Wire
 
 extension ProjectRecord {
     /// A deployment has two entries for each of a Compose file's services at most.
-    private static let serviceCount = 512
-    private static let listLength = 2_048
+    package static let serviceCount = 512
+    /// The old and the new value of each secret of a project, with those of an interrupted start.
+    package static let secretCount = 8_192
     /// Counters and nanoseconds below this leave room for every sum.
     private static let largest: UInt64 = 1 << 62
     private static let latestSecond: UInt64 = 1 << 32
@@ -26,7 +27,7 @@ extension ProjectRecord {
             }
         if !isOwn(failedUnit) { record.failedUnit = "" }
         (record.version, record.since) = (min(version, Self.largest), min(since, Self.largest))
-        record.secrets = Array(secrets.prefix(Self.listLength))
+        record.secrets = Array(secrets.prefix(Self.secretCount))
         record.tags = tags.prefix(Self.serviceCount).map { tag in
             var tag = tag
             for time in [\FollowedTag.checked, \.failingSince, \.backupRequested, \.backedUp] {

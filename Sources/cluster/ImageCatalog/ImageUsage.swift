@@ -107,7 +107,9 @@ package struct ImageUsage {
     package func collection(at now: UInt64, after revision: Int64) -> TxnRequest? {
         let tags = records.tagsByImage
         var operations: [Operation] = []
-        for image in records.stored where operations.count < Limits.batch {
+        var bytes = 0
+        for image in records.stored
+        where operations.count < Limits.batch && bytes < Limits.batchBytes {
             var record = image.content
             let isKept =
                 units[image.key] != nil || pending.contains(image.key)
@@ -120,7 +122,9 @@ package struct ImageUsage {
                 }
             } else if isKept != (record.unusedSince == 0) {
                 record.unusedSince = isKept ? 0 : now
-                operations.append(.put(image.key.key, record.encoded))
+                let value = record.encoded
+                operations.append(.put(image.key.key, value))
+                bytes += value.count
             }
         }
         guard !operations.isEmpty else { return nil }

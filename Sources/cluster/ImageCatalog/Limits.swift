@@ -31,6 +31,8 @@ package enum Limits {
     static let unusedSeconds: UInt64 = 3_600
     /// Images and tags that one transaction of the collector changes.
     static let batch = 50
+    /// With this many bytes it takes no further image, whose record may fill a value.
+    static let batchBytes = 256 << 10
 
     /// A push fails if the machines make no copy for this long, plus a second for so many bytes.
     /// That leaves time to repeat a fetch whose handshake has timed out.

@@ -94,6 +94,8 @@ enum Limits {
     static let keptOutages = 200
     /// The time between two calls of the heartbeat's URL.
     static let heartbeat = Instant.Span.seconds(60)
+    /// How long the store refuses a write of the leader before that is a problem.
+    static let refusedWrite = Instant.Span.seconds(5)
     /// Problems in one request to the webhook, and records in one transaction.
     static let batch = 100
     /// The problems that a request's `text` names.

@@ -16,6 +16,7 @@ package struct Problem: Equatable, Sendable {
         case storeUnavailable = "store-unavailable"
         case storeInconsistent = "store-inconsistent"
         case storeAlarm = "store-alarm"
+        case writeRefused = "write-refused"
         case clusterEmpty = "cluster-empty"
         case machineOffline = "machine-offline"
         case machineUnstable = "machine-unstable"

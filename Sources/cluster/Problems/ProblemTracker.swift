@@ -43,7 +43,8 @@ package struct ProblemTracker: Equatable, Sendable {
     /// `isCurrent` is false while the view cannot follow the store. `term` is nil unless this
     /// scheduler leads. `now` counts from 1970.
     package mutating func observe(
-        _ view: ClusterView, isCurrent: Bool, term: Int64?, at now: Instant
+        _ view: ClusterView, isCurrent: Bool, term: Int64?, refusals: [RefusedWrite] = [],
+        at now: Instant
     ) {
         let outage = view.store?.outage
         let isInformed = isCurrent && view.store != nil && outage == nil
@@ -55,7 +56,7 @@ package struct ProblemTracker: Equatable, Sendable {
         }
         var view = view
         (view.problemRecords, view.outages) = (records, outages.records)
-        var findings = isJudging ? view.findings(at: now) : []
+        var findings = isJudging ? view.findings(at: now) + refusals.map(\.finding) : []
         if let outage, records[StoreReport.outageID] != nil || reportsOutage(view) {
             findings = [outage]
         }

@@ -5,6 +5,7 @@
 /// - `MachineMonitor` decides what a machine publishes about itself.
 /// - `ProblemTracker` decides when a problem has begun and ended, and what the webhook is sent. Its
 ///   parts are `CauseChanges`, `OutageLog` and `Heartbeat`.
+/// - `RefusedWrite` is the one problem that no other record shows.
 /// - `HealthMetrics` writes all of it for Prometheus.
 ///
 /// A rule yields a `Finding`, which becomes a problem once it has lasted for its delay. If no record
@@ -36,6 +37,7 @@ extension ClusterView {
                 transitions.append(finding.problem)
             }
         }
+        if store?.outage == nil { problems += RefusedWrite.problems(in: self) }
         return (problems.sorted(), transitions.sorted())
     }
 

@@ -94,12 +94,14 @@ package struct ProjectOperations {
                     throw RequestError(error)
                 }
             }
-            caller.client.range(
-                RangeRequest(key: key), caller.policy,
-                then: onSuccess(of: "read the history of '\(project)'", else: then) { answer in
+            var pairs: [KeyValue] = []
+            caller.client.scan(
+                RangeRequest(key: key, rangeEnd: SystemKeys.end(of: key)), caller.policy,
+                onPart: { pairs += $0.kvs },
+                then: onSuccess(of: "read the history of '\(project)'", else: then) { _ in
                     secretNames(
                         then: onSuccess(else: then) { names throws(RequestError) in
-                            try plan(answer.kvs.first, names)
+                            try plan(DeploymentHistory.joined(pairs), names)
                         })
                 })
         }

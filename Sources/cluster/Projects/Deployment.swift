@@ -8,12 +8,17 @@ internal import UnitFiles
 internal import Wire
 
 /// One evaluation of a project that is being deployed, rolled back or removed.
+///
+/// It writes as many units as one transaction takes, and leaves the others to the next evaluation.
 struct Deployment {
     /// By unit, for the services that are judged.
     typealias Timers = [String: ServiceTimer]
 
     private(set) var timers: Timers
+    /// They are made together with the record.
     private(set) var operations: [Operation] = []
+    /// They go before those. There may be any number, and each may be repeated.
+    private(set) var preparations: [Operation] = []
     /// What the operations require, besides an unchanged record.
     private(set) var conditions: [Compare] = []
     /// The next record; nil if it is deleted.
@@ -21,6 +26,10 @@ struct Deployment {
 
     private var record: ProjectRecord
     private var isDeleted = false
+    /// Of the record, and of the units in `operations`.
+    private var bytes: Int
+    /// The indices of the record's services, by name.
+    private let positions: [String: [Int]]
     private let keys: ProjectKeys
     private let view: ClusterView
     private let judge: ServiceJudge
@@ -34,7 +43,11 @@ struct Deployment {
     ) {
         (self.keys, self.record, self.view, self.judge) = (keys, record, view, judge)
         (self.timers, self.now, self.time) = (timers, now, time)
-        self.record.services.removeAll { keys.unit(of: $0) == nil }
+        let services = record.services.filter { keys.unit(of: $0) != nil }
+        self.record.services = services
+        self.record.unhealthy = ""
+        bytes = record.encoded.count
+        positions = Dictionary(grouping: services.indices) { services[$0].name }
     }
 
     mutating func advance() {
@@ -151,11 +164,13 @@ struct Deployment {
             return !hasPassed(service, timer) && failure(of: service) == nil
         }
         guard open.isEmpty else { return }
-        for index in record.services.indices
-        where record.services[index].change == .remove && record.services[index].step == .notApplied
-        {
+        let isLeft = { (service: ProjectService) in
+            service.change == .remove && service.step == .notApplied
+        }
+        for index in record.services.indices where isLeft(record.services[index]) {
             write(nil, at: index, as: .applied)
         }
+        guard !record.services.contains(where: isLeft) else { return }
         record.endWaitOfDeployedImages(view)
         finish(.deployed, unhealthy: excused) { $0.change == .remove }
     }
@@ -188,7 +203,7 @@ struct Deployment {
 
     private mutating func applyIfDue(_ index: Int) {
         let service = record.services[index]
-        guard [.add, .update].contains(service.change), service.step == .notApplied,
+        guard hasRoom, [.add, .update].contains(service.change), service.step == .notApplied,
             isStopped(service)
                 ? dependentsHaveStopped(service)
                 : service.dependencies.allSatisfy(isMet) && !waitsForPeer(service)
@@ -215,8 +230,10 @@ struct Deployment {
 
     /// A member of a cluster that is down anyway goes before those that would have to wait for it.
     private func indices(first isDown: (ProjectService) -> Bool) -> [Int] {
+        let named = Set(record.services.flatMap(\.peers))
         let down = record.services.map { service in
-            record.services.contains(where: service.isPeer) && isDown(service)
+            (named.contains(service.name) || service.peers.contains { positions[$0] != nil })
+                && isDown(service)
         }
         return down.indices.filter { down[$0] } + down.indices.filter { !down[$0] }
     }
@@ -250,9 +267,9 @@ struct Deployment {
     }
 
     private func isMet(_ dependency: ServiceDependency) -> Bool {
-        record.services.allSatisfy { service in
-            guard service.name == dependency.service, ![.remove, .ignore].contains(service.change)
-            else { return true }
+        (positions[dependency.service] ?? []).allSatisfy { index in
+            let service = record.services[index]
+            guard ![.remove, .ignore].contains(service.change) else { return true }
             guard let timer = timers[service.unit] else { return false }
             switch dependency.condition {
             case .serviceStarted:
@@ -278,7 +295,8 @@ struct Deployment {
     private mutating func rollBack() {
         for index in indices(first: isDown) {
             let service = record.services[index]
-            guard [.add, .update, .remove].contains(service.change), service.step != .restored,
+            guard hasRoom, [.add, .update, .remove].contains(service.change),
+                service.step != .restored,
                 successorsHaveLeft(service), !waitsForRestoredPeer(service)
             else { continue }
             write(view.projectUnits[service.unit]?.before, at: index, as: .restored)
@@ -359,8 +377,8 @@ struct Deployment {
         guard running.isEmpty else { return }
         let history = DeploymentHistory(of: keys.project, view).entries
         let secrets = (record.secrets + history.flatMap(\.secrets)).withoutRepeats
-        operations += secrets.map { .delete(keys.secret($0)) }
-        operations += history.flatMap { keys.deletion(ofVersion: $0.version) }
+        preparations += secrets.map { .delete(keys.secret($0)) }
+        operations += keys.deletionOfHistory
         record.secrets = []
         finish(.deployed, unhealthy: []) { _ in true }
         isDeleted = record.volumes.isEmpty
@@ -368,9 +386,13 @@ struct Deployment {
 
     // MARK: Writing
 
-    /// Nil destroys the unit.
+    private var hasRoom: Bool {
+        operations.isEmpty || operations.count < Limits.stepOperations && bytes < Limits.stepBytes
+    }
+
+    /// Nil destroys the unit. Without room, it does nothing.
     private mutating func write(_ state: ProjectUnitState?, at index: Int, as step: ServiceStep) {
-        guard let name = keys.unit(of: record.services[index]) else { return }
+        guard hasRoom, let name = keys.unit(of: record.services[index]) else { return }
         let runs = EarlierRun(of: record.services[index], name, in: view)
         if step == .restored, record.origin?.verb != .rollback, runs.hasLastingEffects {
             record.completed = (record.completed + [record.services[index].name]).withoutRepeats
@@ -388,26 +410,32 @@ struct Deployment {
         desired.earlierRun =
             step == .restored || state == view.projectUnits[name.description]?.before
             ? runs.restored(at: time) : runs.kept
-        operations.append(.put(key, desired.encoded))
+        let value = desired.encoded
+        operations.append(.put(key, value))
+        bytes += value.count + record.services[index].earlierRun.count
     }
 
     private mutating func finish(
         _ phase: ProjectPhase, unhealthy: [String], dropping isGone: (ProjectService) -> Bool
     ) {
         let (planned, isRemoval) = (record.services, record.phase == .removing)
-        (record.phase, record.unhealthy) = (phase, unhealthy.joined(separator: "; "))
+        let more = unhealthy.count - Limits.namedUnhealthy
+        record.phase = phase
+        record.unhealthy =
+            unhealthy.prefix(Limits.namedUnhealthy).joined(separator: "; ")
+            + (more > 0 ? "; and \(more) more" : "")
         record.services = record.services.filter { !isGone($0) }.map(settled)
         operations.append(keys.deletionOfTexts)
         guard !isRemoval else { return }
-        operations += DeploymentHistory(of: keys.project, view).add(
+        let writes = DeploymentHistory(of: keys.project, view).add(
             &record, planned: planned, at: time)
+        preparations += writes.dropLast()
+        operations += writes.suffix(1)
     }
 
     /// What the record keeps of a service once the deployment has ended.
     private func settled(_ service: ProjectService) -> ProjectService {
-        var kept = ProjectService(
-            name: service.name, unit: service.unit, dependencies: service.dependencies)
-        kept.peers = service.peers
+        var kept = service.outline
         // A one-off that has run with a later file does not run again when that file returns.
         let isUndone =
             record.origin?.verb == .rollback

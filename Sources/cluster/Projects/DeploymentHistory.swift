@@ -41,11 +41,9 @@ package struct DeploymentHistory {
         return DeployedUnits(
             units: services.compactMap { service in
                 view.state(ofUnit: service.unit).map { state in
-                    var own = ProjectService(
-                        name: service.name, unit: service.unit, dependencies: service.dependencies)
-                    own.peers = service.peers
-                    return DeployedUnit(
-                        service: own, state: ProjectUnitState(text: state.text, count: state.count),
+                    DeployedUnit(
+                        service: service.outline,
+                        state: ProjectUnitState(text: state.text, count: state.count),
                         isAutoUpdated: automatic.contains { $0.service == service.name })
                 }
             })
@@ -54,7 +52,8 @@ package struct DeploymentHistory {
     // MARK: Recording
 
     /// Adds the deployment that has just ended, and moves secrets between the record and the history.
-    /// `planned` are its services as they were before that end.
+    /// `planned` are its services as they were before that end. The last operation writes the entry, and
+    /// those before it have no effect without it.
     func add(_ record: inout ProjectRecord, planned: [ProjectService], at time: Instant)
         -> [Operation]
     {
@@ -69,14 +68,32 @@ package struct DeploymentHistory {
             services: planned.map(\.name).withoutRepeats.compactMap { name in
                 summary(of: planned.filter { $0.name == name })
             }, jobs: record.phase == .deployed ? jobs(among: planned, record) : record.completed)
-        let (key, unitsKey) = (keys.history(record.version), keys.units(record.version))
-        let encoded = units.encoded
-        guard record.phase == .deployed, encoded.count <= Limits.historyBytes else {
-            return [.put(key, entry.encoded), .delete(unitsKey)]
+        var writes = [Operation.delete(keys.units(record.version))]
+        if record.phase == .deployed {
+            (entry.fingerprint, entry.images) = (units.fingerprint, units.images)
+            entry.secrets = record.secrets.filter(used.contains)
+            let encoded = units.encoded
+            writes =
+                encoded.count <= StoreLimits.value
+                ? [.put(keys.units(record.version), encoded)]
+                : keys.writes(ofParts: units, version: record.version)
         }
-        (entry.fingerprint, entry.images) = (units.fingerprint, units.images)
-        entry.secrets = record.secrets.filter(used.contains)
-        return [.put(key, entry.encoded), .put(unitsKey, encoded)]
+        if entry.encoded.count > Limits.historyEntryBytes {
+            for index in entry.services.indices { entry.services[index].changes = [] }
+        }
+        return writes + [.put(keys.history(record.version), entry.encoded)]
+    }
+
+    /// The units of a version as one pair, from the pairs that have its key as their prefix, in order.
+    package static func joined(_ pairs: [KeyValue]) -> KeyValue? {
+        guard var first = pairs.first else { return nil }
+        first.value = parts(among: pairs).flatMap(\.value)
+        return first
+    }
+
+    /// A version that has one key has no parts; they are left over from another of its number.
+    static func parts(among pairs: [KeyValue]) -> [KeyValue] {
+        pairs.count > 1 && pairs[1].key.starts(with: pairs[0].key) ? [pairs[0]] : pairs
     }
 
     /// A service has two entries while its unit gets another name.
@@ -115,15 +132,19 @@ package struct DeploymentHistory {
 
     // MARK: Forgetting
 
-    /// Deletes the oldest of these entries, with the secrets that only it needs.
+    /// Deletes the oldest of these entries, with the secrets that only it needs. The entry goes last.
+    /// The units since the entry before it go too: a replaced deployment may have left parts.
     private func deletion(of surplus: [DeploymentRecord]) -> [Operation] {
         guard let oldest = surplus.last else { return [] }
         let others = entries.filter { $0.version != oldest.version }.flatMap(\.secrets)
         let own = view.projects[keys.project]?.secrets ?? []
         let unused = Set(oldest.secrets).subtracting(others + own)
             .subtracting(keys.secrets(usedIn: view))
-        return unused.sorted().map { .delete(keys.secret($0)) }
-            + keys.deletion(ofVersion: oldest.version)
+        let first = entries.first { $0.version < oldest.version }.map { $0.version + 1 } ?? 0
+        return unused.sorted().map { .delete(keys.secret($0)) } + [
+            .delete(from: keys.units(first), through: keys.units(oldest.version)),
+            .delete(keys.history(oldest.version)),
+        ]
     }
 
     /// A run of failures does not push out the running version, nor the one before it.
@@ -136,10 +157,13 @@ package struct DeploymentHistory {
         return entries.filter { entry in !kept.contains { $0.version == entry.version } }
     }
 
-    /// The writes that trim the histories, and that begin one for a project of an earlier release.
-    package static func upkeep(_ view: ClusterView) -> [TxnRequest] {
-        Set(view.projects.keys).union(view.history.keys).sorted().compactMap {
-            view.projects[$0]?.isActive == true ? nil : DeploymentHistory(of: $0, view).upkeep
+    /// The writes that trim the histories, and that begin one for a project of an earlier release. Each
+    /// may be divided before its last operation.
+    package static func upkeep(_ view: ClusterView) -> [(project: String, transaction: TxnRequest)]
+    {
+        Set(view.projects.keys).union(view.history.keys).sorted().compactMap { project in
+            guard view.projects[project]?.isActive != true else { return nil }
+            return DeploymentHistory(of: project, view).upkeep.map { (project, $0) }
         }
     }
 
@@ -163,8 +187,25 @@ extension ProjectKeys {
     func history(_ version: UInt64) -> [UInt8] { SystemKeys.history + name(version) }
     func units(_ version: UInt64) -> [UInt8] { SystemKeys.historyUnits + name(version) }
 
-    func deletion(ofVersion version: UInt64) -> [Operation] {
-        [.delete(history(version)), .delete(units(version))]
+    var deletionOfHistory: [Operation] {
+        [SystemKeys.history, SystemKeys.historyUnits].map { $0 + "\(project):".utf8 }.map {
+            .delete(from: $0, through: $0)
+        }
+    }
+
+    /// Replaces a version's units by parts, for those that are too large for one key.
+    func writes(ofParts all: DeployedUnits, version: UInt64) -> [Operation] {
+        var parts: [[UInt8]] = []
+        for unit in all.units.map({ DeployedUnits(units: [$0]).encoded }) {
+            if let last = parts.last, last.count + unit.count <= Limits.historyPartBytes {
+                parts[parts.count - 1] += unit
+            } else {
+                parts.append(unit)
+            }
+        }
+        let key = units(version)
+        return [.delete(from: key, through: key)]
+            + parts.enumerated().map { .put(key + "/\(Hex.id(UInt64($0)))".utf8, $1) }
     }
 
     /// Those that the namespace's stored units name.
@@ -178,6 +219,14 @@ extension ProjectKeys {
     }
 
     private func name(_ version: UInt64) -> [UInt8] { Array("\(project):\(Hex.id(version))".utf8) }
+}
+
+extension Operation {
+    /// Deletes from one key up to the last that has the other as its prefix.
+    fileprivate static func delete(from first: [UInt8], through prefix: [UInt8]) -> Operation {
+        let range = DeleteRangeRequest(key: first, rangeEnd: SystemKeys.end(of: prefix))
+        return Operation(operation: .deleteRange(range))
+    }
 }
 
 extension DeployedUnits {

@@ -59,7 +59,7 @@ package struct DeploymentPlan {
     package private(set) var entries: [Entry] = []
     /// The record to follow. Without writes, it is the stored one.
     package private(set) var record: ProjectRecord
-    /// One transaction. It is empty if there is nothing to do, or the same is being deployed already.
+    /// They take effect together. It is empty if there is nothing to do, or the same is being deployed already.
     package private(set) var writes: [GuardedWrite] = []
     /// The services that the file no longer has, and that keep running.
     package private(set) var orphans: [String] = []
@@ -368,25 +368,11 @@ package struct DeploymentPlan {
 
     private mutating func write(_ secrets: ProjectSecrets?) throws(PlanRefusal) {
         let changed = entries.filter { [.add, .update, .remove].contains($0.service.change) }
-        let stale = view.projectUnits.keys.sorted().compactMap(UnitName.init(exactly:))
-            .filter { name in
-                name.namespace == keys.project[...] && !changed.contains { $0.name == name }
-            }
-            .map(keys.texts)
-        writes = secrets?.writes(keys, used: usedSecrets, owned: &record.secrets) ?? []
-        writes += stale.map { GuardedWrite(key: $0, operation: .delete($0)) }
-        writes += changed.map {
-            let (key, texts) = (
-                keys.texts(of: $0.name), ProjectUnit(wanted: $0.wanted, before: $0.before)
-            )
-            return GuardedWrite(key: key, operation: .put(key, texts.encoded))
-        }
-        writes.append(view.write(record, keys))
-        guard GuardedWrite.transactions(writes).count == 1 else {
-            throw .failed(
-                "the changed services, their previous versions and the new secrets are larger than "
-                    + "1.4 MB together. Deploy a few at a time with 'martlet compose up SERVICE'")
-        }
+        let values = secrets?.writes(keys, used: usedSecrets, owned: &record.secrets) ?? []
+        writes = try DeploymentStart(keys: keys, view: view).writes(
+            record,
+            texts: changed.map { ($0.name, ProjectUnit(wanted: $0.wanted, before: $0.before)) },
+            secrets: values)
     }
 
     /// Those of the namespace's units, of this deployment, and of its rollback.

@@ -32,6 +32,8 @@ package struct DeploymentProgress: Equatable {
     package private(set) var lines: [Line] = []
     /// Why the project is being rolled back; nil if it is not.
     package private(set) var rollback: String?
+    /// Why the leader cannot go on; nil if nothing says so.
+    package private(set) var obstacle: String?
     /// Nil while it goes on.
     package private(set) var outcome: Outcome?
 
@@ -51,6 +53,9 @@ package struct DeploymentProgress: Equatable {
         guard record.isActive else {
             outcome = DeploymentProgress.outcome(of: project, record)
             return
+        }
+        if !record.unhealthy.isEmpty {
+            obstacle = "the store refuses the leading scheduler's write: \(record.unhealthy)"
         }
         let judge = ServiceJudge(view)
         let all = record.services.compactMap { DeploymentProgress.line($0, record, judge) }

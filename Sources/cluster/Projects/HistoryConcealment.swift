@@ -29,23 +29,28 @@ package struct HistoryConcealment {
         [SystemKeys.historyUnits + "\(history.keys.project):".utf8, history.keys.secret("")]
     }
 
-    /// The rewrite of one version; nil if none needs it.
+    /// The rewrite of one version, or of one of its parts; nil if none needs it.
     package func next(_ pairs: [KeyValue]) -> TxnRequest? {
         let (keys, prefix) = (history.keys, history.keys.secret(""))
         let stored = pairs.filter { $0.key.starts(with: prefix) }.reduce(into: [:]) {
             $0[String(decoding: $1.key.dropFirst(prefix.count), as: UTF8.self)] = $1.value
         }
         let kept = history.entries.flatMap(\.secrets)
-        return history.entries.lazy.compactMap { entry in
-            pairs.first { $0.key == keys.units(entry.version) }.flatMap {
-                rewrite(entry, $0, ProjectSecrets([], stored: stored, owned: kept))
+        let secrets = ProjectSecrets([], stored: stored, owned: kept)
+        for entry in history.entries {
+            let own = pairs.filter { $0.key.starts(with: keys.units(entry.version)) }
+            let parts = DeploymentHistory.parts(
+                among: own.sorted { $0.key.lexicographicallyPrecedes($1.key) })
+            for part in parts {
+                if let request = rewrite(entry, part, of: parts, secrets) { return request }
             }
-        }.first
+        }
+        return nil
     }
 
-    private func rewrite(_ entry: DeploymentRecord, _ pair: KeyValue, _ secrets: ProjectSecrets)
-        -> TxnRequest?
-    {
+    private func rewrite(
+        _ entry: DeploymentRecord, _ pair: KeyValue, of parts: [KeyValue], _ secrets: ProjectSecrets
+    ) -> TxnRequest? {
         guard let old = DeployedUnits(stored: pair.value) else { return nil }
         var (entry, units, secrets) = (entry, old, secrets)
         let isPlain = old.units.map { UnitFile($0.state?.text ?? "").secretVariables.isEmpty }
@@ -57,18 +62,24 @@ package struct HistoryConcealment {
             }
         }
         guard units != old else { return nil }
-        entry.fingerprint = units.fingerprint
-        entry.secrets += units.secrets.filter { !old.secrets.contains($0) }
+        let others = DeployedUnits(stored: parts.filter { $0.key != pair.key }.flatMap(\.value))
+        entry.fingerprint = DeployedUnits(units: units.units + (others?.units ?? [])).fingerprint
+        let earlier = Set(old.secrets)
+        entry.secrets += units.secrets.filter { !earlier.contains($0) }
         let keys = history.keys
         let added = secrets.added.map { (key: keys.secret($0.name), value: $0.value) }
         let revision = history.view.projectRevisions[keys.project] ?? 0
-        return TxnRequest(
-            compare: [
-                Compare(target: .mod, key: keys.record, number: revision),
-                Compare(target: .mod, key: pair.key, number: pair.modRevision),
-            ] + added.map { Compare(target: .mod, key: $0.key, number: 0) },
+        let unchanged = [
+            Compare(target: .mod, key: keys.record, number: revision),
+            Compare(target: .mod, key: pair.key, number: pair.modRevision),
+        ]
+        let request = TxnRequest(
+            compare: unchanged + added.map { Compare(target: .mod, key: $0.key, number: 0) },
             success: added.map { .put($0.key, $0.value) }
                 + [.put(pair.key, units.encoded), .put(keys.history(entry.version), entry.encoded)])
+        guard request.refusal != nil, pair.key == keys.units(entry.version) else { return request }
+        return TxnRequest(
+            compare: unchanged, success: keys.writes(ofParts: old, version: entry.version))
     }
 
     private func exposed(in text: String, of service: String, takesRemoved: Bool) -> Set<String> {

@@ -122,6 +122,7 @@ package struct ImageUpdates {
         var current = view
         current.projects[project]?.tags = tags
         let plan = try DeploymentPlan(request, current, id: id, at: time)
+        // If there are several, the next plan leaves out what the first has written.
         guard var transaction = GuardedWrite.transactions(plan.writes).first else {
             throw .failed("its unit does not name the deployed image")
         }

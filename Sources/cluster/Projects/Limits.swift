@@ -24,10 +24,21 @@ enum Limits {
     static let secret = 256 << 10
     /// The most instances without an assignment that one step of a deployment removes.
     static let strays = 16
+    /// The volumes that one command deletes. A ticket takes so many of the longest names.
+    static let deletedVolumes = 256
     /// The runs of one service at a time.
     static let oneOffs = 100
-    /// The deployments in a history, the bytes of the units of one, and the changes of one service.
-    static let (history, historyBytes, historyChanges) = (10, 1 << 20, 32)
+    /// A step writes no further unit once it has this many operations, or bytes with its record. The
+    /// rest is for that unit, the strays and the end of the deployment.
+    static let (stepOperations, stepBytes) = (96, 1_000_000)
+    /// Bytes of a record's services and volumes. The rest of a value is for secrets and reports.
+    static let outlineBytes = 768 << 10
+    /// The services that a record names as unhealthy.
+    static let namedUnhealthy = 16
+    /// The deployments in a history, and the changes of one service.
+    static let (history, historyChanges) = (10, 32)
+    /// Bytes of an entry of the history with its changes, and of a part of its units.
+    static let (historyEntryBytes, historyPartBytes) = (256 << 10, 256 << 10)
     /// The most replicas that a service is scaled to without its file.
     static let scaledReplicas = 1_000
 

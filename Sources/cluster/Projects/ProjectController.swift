@@ -18,15 +18,20 @@ package struct ProjectController {
         package let revision: Int64
         /// The rollback begins, and `ProjectRecord.log` is to be filled first.
         package let needsLog: Bool
+        let preparations: [Operation]
         let operations: [Operation]
         let conditions: [Compare]
 
+        /// The operations at the end of `transaction` that must be made together.
+        package var atomicCount: Int { operations.count + 1 }
+
+        /// It may have to be divided.
         package var transaction: TxnRequest {
             let key = ProjectKeys(project: project).record
             let own: Operation = record.map { .put(key, $0.encoded) } ?? .delete(key)
             return TxnRequest(
                 compare: [Compare(target: .mod, key: key, number: revision)] + conditions,
-                success: operations + [own])
+                success: preparations + operations + [own])
         }
     }
 
@@ -67,6 +72,19 @@ package struct ProjectController {
         Step(
             project: name, record: next, revision: view.projectRevisions[name] ?? 0,
             needsLog: view.projects[name]?.phase == .deploying && next?.phase == .rollingBack,
-            operations: deployment.operations, conditions: deployment.conditions)
+            preparations: deployment.preparations, operations: deployment.operations,
+            conditions: deployment.conditions)
+    }
+
+    /// Tells those who wait for a project why the store refuses its next step; a deployer can read no
+    /// other record. Nil if they know. The next step that is stored takes it back.
+    package static func report(refusal: String, of project: String, _ view: ClusterView)
+        -> TxnRequest?
+    {
+        guard var next = view.projects[project], next.isActive, next.unhealthy != refusal else {
+            return nil
+        }
+        next.unhealthy = refusal
+        return ProjectKeys(project: project).report(next, after: view)
     }
 }

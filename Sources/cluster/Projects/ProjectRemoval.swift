@@ -2,11 +2,12 @@ package import Base
 package import ClusterModel
 package import Plans
 package import Records
+internal import UnitFiles
 package import Wire
 
 /// What `martlet compose down` writes. The leader then stops the services.
 package struct ProjectRemoval {
-    /// The record to follow; nil if no service is left.
+    /// The record to follow; nil if the project is down already.
     package private(set) var record: ProjectRecord?
     package private(set) var writes: [GuardedWrite] = []
 
@@ -18,7 +19,10 @@ package struct ProjectRemoval {
     {
         guard var next = view.projects[project] else { return }
         let keys = ProjectKeys(project: project)
-        guard !next.services.isEmpty || !next.secrets.isEmpty else {
+        let isDown =
+            next.services.isEmpty && next.secrets.isEmpty && next.phase == .deployed
+            && keys.units(withTextsIn: view).isEmpty
+        guard !isDown else {
             if view.volumeEntries(ofProject: project).isEmpty { writes = [view.write(nil, keys)] }
             return
         }

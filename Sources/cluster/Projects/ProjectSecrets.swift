@@ -1,3 +1,4 @@
+internal import Base
 package import ClusterModel
 package import Plans
 internal import Records
@@ -13,28 +14,46 @@ package struct ProjectSecrets {
     /// By the names in the Compose file.
     package private(set) var names: [String: String] = [:]
     private(set) var added: [(name: String, value: [UInt8])] = []
+    /// These two include `added`.
     private var stored: [String: [UInt8]] = [:]
-    private var owned: [String] = []
+    private var owned: Set<String> = []
+    /// The names of `stored`, by their stems.
+    private var storedNames: [String: [String]] = [:]
 
     /// `stored` has the secrets of the project's namespace, and `owned` those that it has written.
     package init(
         _ wanted: [(name: String, value: [UInt8])], stored: [String: [UInt8]], owned: [String]
     ) {
-        (self.stored, self.owned) = (stored, owned)
+        (self.stored, self.owned) = (stored, Set(owned))
+        storedNames = ProjectSecrets.byStem(stored.keys.sorted())
+        let ownedNames = ProjectSecrets.byStem(owned)
         for (name, value) in wanted {
             let stem = ProjectSecrets.stem(of: name)
-            let versions = owned.filter { $0.hasPrefix(stem) }
+            let versions = ownedNames[stem] ?? []
             if let same = versions.last(where: { stored[$0] == value }) {
                 names[name] = same
                 continue
             }
             let new = "\(stem)\(freeNumber(stem, after: versions))"
             names[name] = new
-            added.append((new, value))
+            add(new, value, stem: stem)
         }
     }
 
     package init() {}
+
+    private static func byStem(_ names: [String]) -> [String: [String]] {
+        Dictionary(grouping: names) { name in
+            name.lastIndex(of: ".").map { String(name[...$0]) } ?? ""
+        }
+    }
+
+    private mutating func add(_ name: String, _ value: [UInt8], stem: String) {
+        added.append((name, value))
+        stored[name] = value
+        owned.insert(name)
+        storedNames[stem, default: []].append(name)
+    }
 
     private func freeNumber(_ stem: String, after versions: [String]) -> Int {
         var number =
@@ -42,7 +61,6 @@ package struct ProjectSecrets {
         repeat {
             number += 1
         } while stored["\(stem)\(number)"] != nil
-            || added.contains { $0.name == "\(stem)\(number)" }
         return number
     }
 
@@ -70,20 +88,17 @@ package struct ProjectSecrets {
         let wanted = plain.values.filter { names.contains($0.key) }
         guard !wanted.isEmpty else { return nil }
         let stem = ProjectSecrets.stem(of: service + ".env")
-        let earlier = (stored.sorted { $0.key < $1.key }.map { (name: $0, value: $1) } + added)
-            .filter { $0.name.hasPrefix(stem) }
-            .map { (name: $0.name, secret: SecretValues(parsing: $0.value)) }
-        let reusable = owned + added.map(\.name)
-        if let same = earlier.last(where: {
-            reusable.contains($0.name) && $0.secret.values == wanted
+        let earlier = (storedNames[stem] ?? []).map {
+            (name: $0, secret: SecretValues(parsing: stored[$0] ?? []))
         }
-        ) {
+        if let same = earlier.last(where: { owned.contains($0.name) && $0.secret.values == wanted })
+        {
             return plain.text(taking: same.secret, from: same.name)
         }
         let number = freeNumber(stem, after: earlier.map(\.name))
         let secret = try SecretValues(
             wanted, of: service, version: UInt32(clamping: number), after: earlier.map(\.secret))
-        added.append(("\(stem)\(number)", secret.bytes))
+        add("\(stem)\(number)", secret.bytes, stem: stem)
         return plain.text(taking: secret, from: "\(stem)\(number)")
     }
 
@@ -92,7 +107,7 @@ package struct ProjectSecrets {
         let (new, unused) = (
             added.filter { used.contains($0.name) }, owned.filter { !used.contains($0) }
         )
-        owned = owned.filter(used.contains) + new.map(\.name)
+        owned = (owned.filter(used.contains) + new.map(\.name)).withoutRepeats
         return new.map {
             let key = keys.secret($0.name)
             return GuardedWrite(key: key, revision: 0, operation: .put(key, $0.value))

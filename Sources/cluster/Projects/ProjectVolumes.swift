@@ -56,8 +56,10 @@ package struct ProjectVolumes {
             let entries = volumes.filter { !foreign.contains($0) }.compactMap {
                 $0.entry(inProject: project)
             }
-            guard !entries.isEmpty else { continue }
-            deletions.append((machine, ["/bin/sh", "-c", ProjectVolumes.script, "sh"] + entries))
+            for start in stride(from: 0, to: entries.count, by: Limits.deletedVolumes) {
+                let some = entries[start...].prefix(Limits.deletedVolumes)
+                deletions.append((machine, ["/bin/sh", "-c", ProjectVolumes.script, "sh"] + some))
+            }
         }
         offline = Set(records.filter { !$0.abandoned }.map(\.machine))
             .filter { view.machines[$0] == nil }.sorted()
@@ -90,6 +92,7 @@ package struct ProjectVolumes {
             loss.contents.namespace == keys.project
                 && records.contains { machines.contains($0.machine) && loss.contents.contains($0) }
         }
+        own.interimValue = view.projects[keys.project]?.encoded
         return [own] + copies + view.accepting(losses)
             + records.filter { machines.contains($0.machine) }.map {
                 GuardedWrite(key: $0.key, operation: .delete($0.key))

@@ -1,6 +1,7 @@
 /// The services of a Compose file, which are deployed and rolled back together (proto/project.proto).
 ///
 /// - `DeploymentPlan` compares the wanted services with the cluster, and begins a deployment.
+/// - `DeploymentStart` has the writes with which it does, and the limits of a project's record.
 /// - `ProjectImages` says which image each service runs, and when it is pulled.
 /// - `ImageUpdates` follows the services' tags, and deploys new images for those that ask for it.
 /// - `Outage` is a service that a plan interrupts, and `LogExcerpt` what a failed one has logged.
@@ -19,6 +20,7 @@
 /// - A deployment succeeds only when all of its services are healthy at the same time.
 /// - A rollback returns to the last deployment that ended, also if others were begun since.
 /// - A deployment enters the history in the transaction that ends it.
+/// - Every transaction is within `StoreLimits`, whatever the size of the project.
 /// - A deployment that wants a domain of another namespace writes no unit.
 /// - A rollback starts no job, and no service that had ended.
 /// - A unit never runs beside the one whose ports it takes over. The same holds for volumes, unless

@@ -51,7 +51,7 @@ package struct Rollback {
         return (found, history.keys.units(found.version))
     }
 
-    /// `units` is the pair at the target's `unitsKey`, and `secrets` are the namespace's, unless the user
+    /// `units` is `joined` from the target's `unitsKey`, and `secrets` are the namespace's, unless the user
     /// may not list them. `id` is random, and `now` counts from 1970.
     package init(
         to version: UInt64?, in history: DeploymentHistory, units: KeyValue?, secrets: Set<String>?,

@@ -34,6 +34,7 @@ package struct ServiceSwitch {
         try view.requireProjectSupport()
         let (keys, judge) = (ProjectKeys(project: project), ServiceJudge(view))
         let selected = action == .start ? record.services.closure(of: names) : Set(names)
+        var texts: [(name: UnitName, unit: ProjectUnit)] = []
         for (index, service) in record.services.enumerated() {
             record.services[index].change = .ignore
             guard names.isEmpty || selected.contains(service.name),
@@ -42,18 +43,17 @@ package struct ServiceSwitch {
             else { continue }
             record.services[index].change = .update
             record.services[index].wasFailing = !judge.status(of: service).isReady
-            let (key, texts) = (keys.texts(of: unit), ProjectUnit(wanted: wanted, before: before))
-            writes.append(GuardedWrite(key: key, operation: .put(key, texts.encoded)))
+            texts.append((unit, ProjectUnit(wanted: wanted, before: before)))
         }
-        guard !writes.isEmpty else { return }
+        guard !texts.isEmpty else { return }
         record = record.successor(.deploying, record.services, id: id, at: now)
         record.origin = DeploymentOrigin(
             verb: action == .start ? .start : action == .stop ? .stop : .restart, user: user)
-        writes.append(view.write(record, keys))
-        try check(action)
+        try refuseCycles()
+        writes = try DeploymentStart(keys: keys, view: view).writes(record, texts: texts)
     }
 
-    private func check(_ action: Action) throws(PlanRefusal) {
+    private func refuseCycles() throws(PlanRefusal) {
         // Dependencies from different versions of the file may form a cycle.
         let cyclic = changed.first {
             record.services.closure(of: $0.dependencies.map(\.service)).contains($0.name)
@@ -61,9 +61,6 @@ package struct ServiceSwitch {
         if let cyclic {
             throw .failed(
                 "the deployed '\(cyclic.name)' depends on itself. Run 'martlet compose up' first")
-        }
-        guard GuardedWrite.transactions(writes).count == 1 else {
-            throw .failed("the units are too large to \(action) at once. Name a few at a time")
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import ClusterModel
 package import Wire
 
 /// A change to one key, on the condition that nobody has changed the key since it was read.
@@ -7,6 +8,10 @@ package struct GuardedWrite {
     package var revision: Int64?
     /// Nil: the key is only compared.
     package var operation: Operation?
+    /// Set for the one write that puts the others into effect. If they need several transactions, it
+    /// is in the last, and each earlier one puts this value instead, so that two clients cannot take
+    /// turns.
+    package var interimValue: [UInt8]?
 
     package init(key: [UInt8], revision: Int64? = nil, operation: Operation? = nil) {
         self.key = key
@@ -14,30 +19,55 @@ package struct GuardedWrite {
         self.operation = operation
     }
 
-    /// The store accepts 1.5 MiB in one request.
-    private static let transactionBytes = 1_400_000
-
-    private var size: Int {
-        guard case .put(let put)? = operation?.operation else { return 2 * key.count + 64 }
-        return 2 * key.count + put.value.count + 64
+    /// One transaction, or as few as the store's limits allow. Each must be made `following` those
+    /// before it.
+    package static func transactions(_ writes: [GuardedWrite]) -> [TxnRequest] {
+        let plain = groups(of: writes, besides: TransactionSize([]))
+        guard plain.count > 1, let last = writes.first(where: { $0.interimValue != nil }) else {
+            return plain.map(transaction).filter { !$0.success.isEmpty }
+        }
+        var interim = last
+        interim.operation = .write(last.key, last.interimValue)
+        let sizes = [interim, last].map { TransactionSize($0.operation.map { [$0] } ?? []) }
+        let parts = groups(
+            of: writes.filter { $0.interimValue == nil },
+            besides: sizes[sizes[0].bytes > sizes[1].bytes ? 0 : 1])
+        return parts.indices.map {
+            transaction(parts[$0] + [$0 == parts.count - 1 ? last : interim])
+        }
     }
 
-    /// One transaction, or as few as the store's limits allow.
-    package static func transactions(_ writes: [GuardedWrite]) -> [TxnRequest] {
-        var (requests, count, bytes) = ([TxnRequest()], 0, 0)
+    private static func groups(of writes: [GuardedWrite], besides empty: TransactionSize)
+        -> [[GuardedWrite]]
+    {
+        var (groups, size) = ([[GuardedWrite]()], empty)
         for write in writes {
-            if count == Limits.operations || bytes + write.size > transactionBytes {
-                requests.append(TxnRequest())
-                (count, bytes) = (0, 0)
+            size.add(write.operation)
+            if !size.fits, !groups[groups.count - 1].isEmpty {
+                groups.append([])
+                size = empty
+                size.add(write.operation)
             }
-            (count, bytes) = (count + 1, bytes + write.size)
-            let last = requests.count - 1
-            if let revision = write.revision {
-                requests[last].compare.append(
-                    Compare(target: .mod, key: write.key, number: revision))
-            }
-            if let operation = write.operation { requests[last].success.append(operation) }
+            groups[groups.count - 1].append(write)
         }
-        return requests.filter { !$0.success.isEmpty }
+        return groups
+    }
+
+    private static func transaction(_ writes: [GuardedWrite]) -> TxnRequest {
+        TxnRequest(
+            compare: writes.compactMap { write in
+                write.revision.map { Compare(target: .mod, key: write.key, number: $0) }
+            }, success: writes.compactMap(\.operation))
+    }
+}
+
+extension TxnRequest {
+    /// The same after `earlier` was stored at this revision: what that wrote last must be unchanged since.
+    package func following(_ earlier: TxnRequest, storedAt revision: Int64) -> TxnRequest {
+        var next = self
+        for index in compare.indices where compare[index].key == earlier.success.last?.key {
+            next.compare[index].number = revision
+        }
+        return next
     }
 }

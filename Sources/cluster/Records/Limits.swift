@@ -1,6 +1,6 @@
 /// Limits on the leader's transactions, and on explanations.
 package enum Limits {
-    /// What is written at once: the store takes 8,192 operations of the system's, and 1.5 MiB.
+    /// What is written at once: it leaves a margin below `StoreLimits`.
     package static let operations = 4_096
     static let bytes = 1_400_000
     /// Machines, or units, that `why` looks at one by one, and those that it names.

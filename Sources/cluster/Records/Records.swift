@@ -1,5 +1,6 @@
 /// Converts between the store's records (`proto/scheduler.proto`) and the values of `Placement`.
 ///
+/// - `StoreLimits` says what one transaction may hold, and how a larger one is divided.
 /// - `Batch` splits the decisions of a plan into transactions.
 /// - `PlacementQueries` tells clients what the scheduler would do with the stored records.
 /// - `UnitExplanation` and `PlacementExplainer` tell them why a unit is where it is.

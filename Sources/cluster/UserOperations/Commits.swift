@@ -10,7 +10,8 @@ extension Caller {
     package func commit(_ what: String, _ writes: [GuardedWrite], then: @escaping Completion<Bool>)
     {
         let (requests, time) = (GuardedWrite.transactions(writes), Loop.wallClock)
-        if requests.count > 1 {
+        let isAtomic = writes.contains { $0.interimValue != nil }
+        if requests.count > 1, !isAtomic {
             note("the change is too large for one transaction, and is made in \(requests.count)")
         }
         let keys = writes.filter { $0.operation != nil }.map(\.key)
@@ -18,20 +19,27 @@ extension Caller {
             guard isCommitted else { return then(.success(false)) }
             recordRequest(what, changing: keys, at: time) { then(.success(true)) }
         }
-        transact(what, requests[...], then: record)
+        transact(what, requests, isAtomic: isAtomic, then: record)
     }
 
+    /// `isAtomic`: only the last has an effect. `done` of them have been made.
     private func transact(
-        _ what: String, _ requests: ArraySlice<TxnRequest>, then: @escaping Completion<Bool>
+        _ what: String, _ requests: [TxnRequest], isAtomic: Bool, done: Int = 0,
+        then: @escaping Completion<Bool>
     ) {
         guard let request = requests.first else { return then(.success(true)) }
         let next: Client.Then<TxnResponse> = onSuccess(of: what, else: then) {
             answer throws(RequestError) in
-            if answer.succeeded { return transact(what, requests.dropFirst(), then: then) }
-            guard requests.startIndex > 0 else { return then(.success(false)) }
+            if answer.succeeded {
+                let rest = requests.dropFirst().map {
+                    $0.following(request, storedAt: answer.header?.revision ?? 0)
+                }
+                return transact(what, rest, isAtomic: isAtomic, done: done + 1, then: then)
+            }
+            guard done > 0, !isAtomic else { return then(.success(false)) }
             throw .failed(
                 "cannot \(what): another client made a conflicting change after "
-                    + "\(requests.startIndex) of \(requests.endIndex) transactions. "
+                    + "\(done) of \(done + requests.count) transactions. "
                     + "Check 'martlet unit list-files'")
         }
         client.transact(request, policy, then: next)

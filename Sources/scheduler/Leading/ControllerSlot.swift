@@ -1,5 +1,7 @@
 internal import Base
 internal import ClusterModel
+internal import Problems
+internal import Records
 internal import Scheduling
 internal import Wire
 
@@ -15,6 +17,9 @@ struct ControllerSlot {
     private var queries = Queries()
     /// The first is open, and the others wait for it.
     private var writes: [Write] = []
+    /// What is still to be sent of the open write, if that was divided; nil once it is given up.
+    private var parts: ArraySlice<TxnRequest>?
+    private(set) var refusals = Refusals()
     /// A pass could not decide because of `writes`.
     private var hasMissedPass = false
     /// When it may decide again after an error; nil unless the last write had one.
@@ -68,6 +73,8 @@ struct ControllerSlot {
 
     private mutating func interrupt(at now: Instant) {
         while writes.count > 1 { controller.finish(writes.removeLast(), isStored: false) }
+        if parts?.isEmpty == false { parts = nil }
+        refusals = Refusals()
         queries.forgetReads()
         controller.interrupt()
         wake(at: now)
@@ -75,10 +82,10 @@ struct ControllerSlot {
 
     // MARK: Deciding
 
-    mutating func run(_ view: ClusterView, at time: Time) -> Effects {
+    mutating func run(_ view: ClusterView, refusals: [RefusedWrite], at time: Time) -> Effects {
         var pass = Pass(
             view: view, time: time, leadership: leadership, isCurrent: stale.isEmpty,
-            queries: queries)
+            refusals: refusals, queries: queries)
         controller.observe(&pass)
         let write = decide(&pass)
         (queries, lastPass, nextPass) = (pass.queries, time.now, time.now + pass.review)
@@ -91,6 +98,7 @@ struct ControllerSlot {
         guard writes.isEmpty, retry ?? .zero <= pass.time.now else { return [] }
         if let leadership, pass.isCurrent { writes = controller.decide(&pass, as: leadership) }
         pass.queries.forgetUnasked()
+        if writes.isEmpty, !pass.queries.isWaiting { refusals.endRound() }
         return startWrite()
     }
 
@@ -101,8 +109,14 @@ struct ControllerSlot {
 
     // MARK: Writing
 
-    private func startWrite() -> Effects {
-        guard var request = writes.first?.transaction else { return [] }
+    private mutating func startWrite() -> Effects {
+        guard let write = writes.first else { return [] }
+        parts = ArraySlice(write.atomicCount.map(write.transaction.divided) ?? [write.transaction])
+        return sendPart()
+    }
+
+    private mutating func sendPart() -> Effects {
+        guard var request = parts?.popFirst() else { return [] }
         guard let condition = leadership?.condition else {
             preconditionFailure("the writes that wait are dropped when their term ends")
         }
@@ -111,7 +125,10 @@ struct ControllerSlot {
     }
 
     mutating func finishWrite(_ reply: StoreReply, at now: Instant) -> Effects {
-        let (write, isStored) = (writes.removeFirst(), reply == .committed(true))
+        if reply == .committed(true), parts?.isEmpty == false { return sendPart() }
+        let (write, isStored) = (writes.removeFirst(), reply == .committed(true) && parts != nil)
+        refusals.note(reply, to: write, of: controller.subject)
+        if writes.isEmpty { refusals.endRound() }
         controller.finish(write, isStored: isStored)
         wake(after: isStored || hasMissedPass ? Limits.wakeDelay : Limits.conflictPause, at: now)
         let lines = (isStored ? write.lines : []) + noteError(in: reply, at: now)

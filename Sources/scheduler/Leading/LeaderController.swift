@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import Problems
 internal import Scheduling
 internal import Wire
 
@@ -44,6 +45,8 @@ struct Pass {
     let leadership: Leadership?
     /// False while a watch of the controller is interrupted, or has not been read.
     let isCurrent: Bool
+    /// Those of all controllers, and of the dispatcher.
+    let refusals: [RefusedWrite]
     var queries: Queries
     /// The time until the next pass if nothing changes.
     var review = Limits.review
@@ -63,6 +66,11 @@ struct Write {
     var transaction: TxnRequest
     /// What is logged once it is stored.
     var lines: [LogLine] = []
+    /// The project that it is about, if a refusal holds up only that.
+    var project: String?
+    /// If set, only this many operations at its end must be made together, and the loop divides one
+    /// that is too large; see `TxnRequest.divided`.
+    var atomicCount: Int?
 }
 
 extension WatchUpdate {

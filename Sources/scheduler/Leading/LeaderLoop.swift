@@ -1,6 +1,7 @@
 package import Base
 package import ClusterModel
 package import Placement
+internal import Problems
 package import Scheduling
 internal import Wire
 
@@ -11,6 +12,8 @@ package struct LeaderLoop: Core {
         case store(StoreEvent<Call>)
         /// Nil unless this scheduler leads. A repetition is ignored.
         case leadership(Leadership?)
+        /// The value of `Dispatcher.refusal`.
+        case dispatcherRefused(String?)
         case surveyed(StoreReport)
         case answered(Call, Answer)
         /// The real time that the last `tick` took.
@@ -45,6 +48,7 @@ package struct LeaderLoop: Core {
     private var unread = Set(RecordKind.allCases)
     private var leadership: Leadership?
     private var slots: [ControllerSlot]
+    private var dispatcherRefusal: RefusedWrite?
     /// The slot that ran in the last tick.
     private var lastRun: Int?
     private var nextSurvey = Instant.never
@@ -79,6 +83,8 @@ package struct LeaderLoop: Core {
         case .store(.leaseLost): preconditionFailure("the loop renews no lease")
         case .answered(let call, let answer): record(answer, to: call, at: time.now)
         case .leadership(let new): set(new, at: time.now)
+        case .dispatcherRefused(let reason):
+            dispatcherRefusal = reason.map { RefusedWrite(what: "the assignments", reason: $0) }
         case .surveyed(let report):
             view.store = report
             let isQuiet = leadership == nil && report.leading != nil
@@ -95,7 +101,8 @@ package struct LeaderLoop: Core {
         if isSurveyDue { nextSurvey = .never }
         lastRun = slots.indices.filter { slots[$0].due <= time.now }
             .min { slots[$0].due < slots[$1].due }
-        let effects = lastRun.map { slots[$0].run(view, at: time) } ?? []
+        let refusals = slots.flatMap(\.refusals.standing) + (dispatcherRefusal.map { [$0] } ?? [])
+        let effects = lastRun.map { slots[$0].run(view, refusals: refusals, at: time) } ?? []
         return isSurveyDue ? effects + [.survey] : effects
     }
 

@@ -12,6 +12,7 @@
 /// - Every transaction compares the election key, so a deposed leader changes nothing.
 /// - A controller decides only while this scheduler leads and none of its watches is interrupted.
 /// - A controller has one transaction open at most, and does not wait for those of another.
+/// - A write that the store refuses is among the `Refusals`, and so becomes a problem if that lasts.
 /// - A failed transaction is not sent again. The controller decides again, from the newer records.
 ///
 /// Imports: `Scheduling`, `ClusterModel`, the controllers' libraries, `Wire`, `Base`.

@@ -22,6 +22,8 @@ enum Limits {
 
     /// The time between the passes of each controller while it has work.
     static let projects = Instant.Span.milliseconds(50)
+    /// The same for the upkeep of other projects during a deployment.
+    static let projectUpkeep = Instant.Span.seconds(5)
     static let rollouts = Instant.Span.milliseconds(250)
     static let volumes = Instant.Span.seconds(1)
     static let images = Instant.Span.seconds(1)

@@ -71,6 +71,8 @@ struct Queries {
     private var count = 0
     private var started = 0
 
+    var isWaiting: Bool { entries.contains { $0.answer == nil } }
+
     /// Nil until the answer has arrived.
     mutating func ask(_ query: Query) -> Answer? {
         guard let index = entries.firstIndex(where: { $0.query == query }) else {

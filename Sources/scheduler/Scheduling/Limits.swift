@@ -7,6 +7,8 @@ package enum Limits {
     static let electionPause = Instant.Span.seconds(1)
     /// How long a leader that shuts down waits for the store to revoke its lease.
     static let resignTimeout = Instant.Span.seconds(1)
+    /// The pause after the store has refused the writes of a plan.
+    static let refusalPause = Instant.Span.seconds(1)
     /// The assignments of a longer plan are not logged one by one.
     static let loggedDecisions = 100
     /// The seconds in which every machine is audited, and the fewest between two steps.

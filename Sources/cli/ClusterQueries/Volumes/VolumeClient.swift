@@ -79,6 +79,8 @@ package struct VolumeClient {
     package func follow(_ operation: VolumeOperation) throws(CommandError) -> VolumeOperation {
         let mirror = ClusterMirror(try session.client(), [.volumes], in: scope, needsQuorum: true)
         defer { mirror.close() }
+        let refusals = RefusalNotes(session)
+        defer { refusals.close() }
         var (shown, changed, last) = ("", session.loop.now, operation)
         let deadline = session.globalOptions.timeout.map { session.loop.now + $0.span } ?? .never
         while session.loop.now < deadline {

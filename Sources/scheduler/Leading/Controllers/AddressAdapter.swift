@@ -1,6 +1,7 @@
 internal import Base
 internal import ClusterModel
 internal import NetworkAllocation
+internal import Records
 internal import Scheduling
 internal import Wire
 
@@ -15,6 +16,6 @@ struct AddressAdapter: LeaderController {
 
     mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
         let request = allocator.transaction(for: pass.view, at: pass.time.now)
-        return request.map { [Write(transaction: $0)] } ?? []
+        return request.map { [Write(transaction: $0.shortened)] } ?? []
     }
 }

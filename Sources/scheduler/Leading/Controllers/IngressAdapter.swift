@@ -3,6 +3,7 @@ internal import ClusterModel
 internal import IngressModel
 internal import NetworkModel
 internal import Projects
+internal import Records
 internal import Wire
 
 /// Runs `IngressPlanner`, and then writes the state of each project's domains into its record.
@@ -18,7 +19,7 @@ struct IngressAdapter: LeaderController {
     }
 
     mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
-        let plan = planner.transaction(for: pass.view, leader: machine).map { [$0] }
+        let plan = planner.transaction(for: pass.view, leader: machine).map { [$0.shortened] }
         return (plan ?? pass.view.domainReportWrites(at: pass.wall)).map { Write(transaction: $0) }
     }
 }

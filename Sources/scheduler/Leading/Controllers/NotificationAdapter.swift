@@ -34,7 +34,7 @@ struct NotificationAdapter: LeaderController {
         for kind in WebhookKind.allCases { tracker.setURL(urls[kind.urlKey], of: kind) }
         tracker.observe(
             pass.view, isCurrent: pass.isCurrent, term: pass.leadership?.condition.number,
-            at: pass.wall)
+            refusals: pass.refusals, at: pass.wall)
         for request in exchange(&requests, with: []) { send(request, &pass) }
         while let request = tracker.takeRequest(at: pass.wall) { send(request, &pass) }
     }
@@ -51,7 +51,8 @@ struct NotificationAdapter: LeaderController {
 
     mutating func decide(_ pass: inout Pass, as leadership: Leadership) -> [Write] {
         let operations = tracker.takeWrites()
-        return operations.isEmpty ? [] : [Write(transaction: TxnRequest(success: operations))]
+        return operations.isEmpty
+            ? [] : [Write(transaction: TxnRequest(success: operations), atomicCount: 1)]
     }
 
     mutating func finish(_ write: Write, isStored: Bool) {

@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import Problems
 internal import Projects
 internal import Scheduling
 internal import Wire
@@ -15,6 +16,7 @@ struct ProjectAdapter: LeaderController {
     private var starts: [UInt64: UInt64] = [:]
     /// By project, the deployment since which its history is known to need no `HistoryConcealment`.
     private var concealed: [String: UInt64] = [:]
+    private var nextUpkeep = Instant.zero
 
     func depends(on key: [UInt8], _ view: ClusterView) -> Bool {
         key.starts(with: SystemKeys.projects) || key.starts(with: SystemKeys.history)
@@ -35,10 +37,27 @@ struct ProjectAdapter: LeaderController {
             !held.contains { $0.project == step.project }
         }
         rollbacks = held + new.filter(\.needsLog)
-        // A deployment has many passes a second, so these searches wait for its end.
-        var strays = isBusy ? [] : view.removalsOfStrayRuns + DeploymentHistory.upkeep(view)
-        if !isBusy, strays.isEmpty, let rewrite = concealment(&pass) { strays.append(rewrite) }
-        return (held + new).compactMap { write($0, &pass) } + strays.map { Write(transaction: $0) }
+        let reports = pass.refusals.compactMap { refusal in
+            refusal.project.flatMap {
+                ProjectController.report(refusal: refusal.reason, of: $0, view)
+            }.map { Write(transaction: $0, project: refusal.project) }
+        }
+        let steps = (held + new).compactMap { write($0, &pass) }
+        return steps + reports + upkeep(isBusy: isBusy, &pass)
+    }
+
+    /// A deployment has many passes a second, so these searches are rare during one. It may last for
+    /// days, so they do not wait for its end.
+    private mutating func upkeep(isBusy: Bool, _ pass: inout Pass) -> [Write] {
+        guard !isBusy || nextUpkeep <= pass.time.now else { return [] }
+        let writes =
+            pass.view.removalsOfStrayRuns.map { Write(transaction: $0) }
+            + DeploymentHistory.upkeep(pass.view).map {
+                Write(transaction: $0.transaction, project: $0.project, atomicCount: 1)
+            }
+        guard writes.isEmpty else { return writes }
+        nextUpkeep = pass.time.now + Limits.projectUpkeep
+        return isBusy ? [] : concealment(&pass).map { [Write(transaction: $0)] } ?? []
     }
 
     /// One project's history is read at a time.
@@ -66,7 +85,7 @@ struct ProjectAdapter: LeaderController {
 
     /// Nil while the step waits for its log.
     private func write(_ step: ProjectController.Step, _ pass: inout Pass) -> Write? {
-        guard let record = step.record else { return Write(transaction: step.transaction) }
+        guard let record = step.record else { return Write(step) }
         var step = step
         if step.needsLog {
             let query = LogQuery(
@@ -77,6 +96,14 @@ struct ProjectAdapter: LeaderController {
         }
         let isNews = record.phase != pass.view.projects[step.project]?.phase
         let line = LogLine(.notice, "project '\(step.project)': \(record.summary)")
-        return Write(transaction: step.transaction, lines: isNews ? [line] : [])
+        return Write(step, lines: isNews ? [line] : [])
+    }
+}
+
+extension Write {
+    fileprivate init(_ step: ProjectController.Step, lines: [LogLine] = []) {
+        self.init(
+            transaction: step.transaction, lines: lines, project: step.project,
+            atomicCount: step.atomicCount)
     }
 }

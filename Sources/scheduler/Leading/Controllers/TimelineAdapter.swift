@@ -36,7 +36,7 @@ struct TimelineAdapter: LeaderController {
             Operation.put($0.key, $0.event.encoded)
         }
         return [puts, deletions(&pass.queries)].filter { !$0.isEmpty }.map {
-            Write(transaction: TxnRequest(success: $0))
+            Write(transaction: TxnRequest(success: $0), atomicCount: 1)
         }
     }
 

@@ -66,9 +66,17 @@ extension Dispatcher {
         let request = commits.queue.popFirst()
         commits.isWriting = request != nil
         if let request { effects.append(.store(.call(.commit, .transact(request)))) }
+        if request == nil, commits.rollbacks.isEmpty { refusal = nil }
     }
 
-    mutating func handleCommit(_ reply: StoreReply) {
+    private mutating func noteRefusal(in reply: StoreReply, at now: Instant) {
+        guard case .failed(_?, let message) = reply else { return }
+        refusal = message
+        pause = now + Limits.refusalPause
+    }
+
+    mutating func handleCommit(_ reply: StoreReply, at now: Instant) {
+        noteRefusal(in: reply, at: now)
         if let failure = reply.failure {
             effects.log(.warning, "cannot commit assignments: \(failure); reloading cluster state")
             return reload()
@@ -96,18 +104,22 @@ extension Dispatcher {
 
     /// Rolls back only if nobody has submitted another unit file in the meantime.
     mutating func rollBack(_ unit: String, _ reply: StoreReply, at time: Time) {
-        guard case .pairs(let pairs) = reply else { return finishRollback(unit, reply) }
+        guard case .pairs(let pairs) = reply else {
+            return finishRollback(unit, reply, at: time.now)
+        }
         guard let rollback = commits.rollbacks[unit], let leadership, let pair = pairs.first,
             let request = DesiredUnitRecord.revert(
                 pair, to: rollback.text, from: rollback.hash, rollback.status, while: leadership,
                 at: time.wall)
-        else { return finishRollback(unit, .done) }
+        else { return finishRollback(unit, .done, at: time.now) }
         effects.append(.store(.call(.rollBack(unit), .transact(request))))
     }
 
     /// The controller already acts on the previous unit file, so after a failure it starts over.
-    mutating func finishRollback(_ unit: String, _ reply: StoreReply) {
+    mutating func finishRollback(_ unit: String, _ reply: StoreReply, at now: Instant) {
         commits.rollbacks[unit] = nil
+        if reply.failure == nil, !commits.isWriting, commits.rollbacks.isEmpty { refusal = nil }
+        noteRefusal(in: reply, at: now)
         guard let failure = reply.failure else { return }
         effects.log(.warning, "cannot roll back '\(unit)': \(failure); reloading cluster state")
         reload()

@@ -74,6 +74,10 @@ package struct Dispatcher: Core {
     var state: ClusterState
     var commits = Commits()
     var nextPlan = Instant.never
+    /// The store's message for as long as it refuses the writes of a plan.
+    package internal(set) var refusal: String?
+    /// After a refusal, the same plan is not made again before this time.
+    var pause = Instant.zero
     var wasStorm = false
     private var hints = RolloutHints()
     var effects: [Effect] = []
@@ -99,7 +103,8 @@ package struct Dispatcher: Core {
     package var due: Instant {
         switch phase {
         case .waiting(let time): time
-        case .leading: min(canPlan ? nextPlan : .never, state.monitor.due, state.auditor.due)
+        case .leading:
+            min(canPlan ? max(nextPlan, pause) : .never, state.monitor.due, state.auditor.due)
         case .granting, .campaigning, .stopped: .never
         }
     }
@@ -128,7 +133,7 @@ package struct Dispatcher: Core {
     package mutating func tick(at time: Time) -> [Effect] {
         if case .waiting(let end) = phase, end <= time.now { requestLease(at: time.now) }
         if state.monitor.due <= time.now { probeLostMachines(at: time.now) }
-        if canPlan, nextPlan <= time.now { plan(at: time) }
+        if canPlan, max(nextPlan, pause) <= time.now { plan(at: time) }
         if state.auditor.due <= time.now { audit(at: time.now) }
         return exchange(&effects, with: [])
     }
@@ -138,10 +143,10 @@ package struct Dispatcher: Core {
         case .grant: campaign(reply, at: time.now)
         case .campaign: lead(reply, at: time.now)
         case .revoke: effects.append(.stopped)
-        case .commit: handleCommit(reply)
+        case .commit: handleCommit(reply, at: time.now)
         case .verifyLeadership: handleConflict(reply, at: time.now)
         case .readForRollback(let unit): rollBack(unit, reply, at: time)
-        case .rollBack(let unit): finishRollback(unit, reply)
+        case .rollBack(let unit): finishRollback(unit, reply, at: time.now)
         case .audit(let machine):
             guard case .pairs(let pairs) = reply else {
                 return state.auditor.record(nil, of: machine)
@@ -189,6 +194,7 @@ package struct Dispatcher: Core {
 
     private mutating func leaveElection() {
         effects += [.store(.cancel(.grant)), .store(.cancel(.campaign)), .store(.stopRenewing)]
+        refusal = nil
         discardState()
     }
 

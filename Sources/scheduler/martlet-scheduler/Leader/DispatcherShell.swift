@@ -36,6 +36,7 @@ final class DispatcherShell {
 
     private func perform(_ effect: Dispatcher.Effect) {
         controllers.lead(under: runner.core.leadership)
+        controllers.set(dispatcherRefusal: runner.core.refusal)
         switch effect {
         case .store(let effect): store.perform(effect)
         case .probe(let probe):

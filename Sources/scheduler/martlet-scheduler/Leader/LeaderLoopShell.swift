@@ -23,6 +23,7 @@ final class LeaderLoopShell {
     private let onHints: (RolloutHints) -> Void
     private var http: HTTPClient?
     private var pull: TagPull?
+    private var dispatcherRefusal: String?
 
     private static let requestTimeout = Instant.Span.seconds(10)
 
@@ -49,6 +50,11 @@ final class LeaderLoopShell {
     func lead(under condition: Compare?) {
         let cluster = client.clusterID ?? 0
         runner.send(.leadership(condition.map { Leadership(condition: $0, cluster: cluster) }))
+    }
+
+    func set(dispatcherRefusal refusal: String?) {
+        guard exchange(&dispatcherRefusal, with: refusal) != refusal else { return }
+        runner.send(.dispatcherRefused(refusal))
     }
 
     private func perform(_ effect: LeaderLoop.Effect) {
