@@ -36,6 +36,11 @@ import Testing
         #expect(report != nil && report?.violation == nil)
     }
 
+    @Test func aLargeProjectIsDeployedChangedAndRemoved() {
+        let report = ClusterSimulation.run(options(4, only: "scale"))
+        #expect(report.violation == nil && report.counters.largeProjects == 1)
+    }
+
     @Test func aSeedMakesTheSameRunAgain() {
         var options = ClusterSimulation.Options(seed: 5)
         options.hasApplication = true

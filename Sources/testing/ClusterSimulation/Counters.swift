@@ -35,6 +35,8 @@ extension ClusterSimulation {
         package var commands = 0
         /// The deployments that the leader has begun for a tag's new image.
         package var autoUpdates = 0
+        /// The projects at the limits that were deployed and removed.
+        package var largeProjects = 0
         /// The time from the end of the faults until the cluster converged.
         package var convergenceTime = Instant.Span(nanoseconds: 0)
 
@@ -49,6 +51,7 @@ extension ClusterSimulation {
                 \.faults, \.restores, \.busErrors, \.startsWithData, \.abandonments,
                 \.handovers, \.deployments, \.rollouts, \.rollbacks, \.endings, \.commands,
                 \.handoverFaults, \.removals, \.losses, \.suggestedCommands, \.autoUpdates,
+                \.largeProjects,
             ] {
                 left[keyPath: part] += right[keyPath: part]
             }

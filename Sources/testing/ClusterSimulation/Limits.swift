@@ -43,6 +43,8 @@ enum Limits {
 
     // MARK: Runs with an application
 
+    /// One in so many runs has a `LargeProject`.
+    static let runsPerLargeProject: UInt64 = 16
     /// The time after the faults for rollouts of both kinds to run into their longest waits.
     static let lastHalt = Instant.Span.seconds(6_000)
     /// An undisturbed cluster learns of an event on a machine, and acts on it, within this time.

@@ -1,4 +1,5 @@
 import Base
+import Records
 import Simulation
 import Wire
 
@@ -45,6 +46,8 @@ struct SimulatedStore {
     private(set) var changes: [Change] = []
     private var leases: [Int64: Lease] = [:]
     private var lastLease: Int64 = 0
+    /// Why it has refused a transaction, which no program may give it cause to.
+    private(set) var refusal: WireError?
     /// The wait queue of each lock or election. The first entry is the holder.
     private var waitQueues: [[UInt8]: [(lease: Int64, token: Int64)]] = [:]
     /// When the store became unavailable; nil while it is available.
@@ -79,8 +82,13 @@ struct SimulatedStore {
         return .done
     }
 
-    /// Applies the transaction if all its comparisons hold; otherwise returns false.
+    /// Applies the transaction if it is within `StoreLimits` and all its comparisons hold;
+    /// otherwise returns false.
     mutating func transact(_ request: TxnRequest) -> Bool {
+        if let error = request.refusal {
+            refusal = error
+            return false
+        }
         guard request.compare.allSatisfy(holds) else { return false }
         _ = commit(
             request.success.flatMap { operation -> [Write] in

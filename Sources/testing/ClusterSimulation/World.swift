@@ -76,6 +76,7 @@ final class World {
             now = time
             counters.events += 1
             event()
+            if let error = store.refusal { fail("the store refuses a write: \(error.message)") }
             if counters.events > Limits.events {
                 fail("too many events: the simulation is in a loop")
             }
@@ -176,6 +177,7 @@ final class World {
         guard handoverFaults?.isActive == false else { return "a fault does not end" }
         volumeOperator.tick()
         return transfer?.divergence ?? application?.outcomes.divergence
+            ?? application?.largeProject?.divergence
     }
 
     /// Looks each second whether all is as it should be, and stays so.

@@ -195,7 +195,7 @@ final class ApplicationOperator {
             let version = history.entries.randomElement(using: &generator)?.version,
             let key = try? Rollback.target(version, in: history).unitsKey
         else { return }
-        let units = world.store.range(key).first
+        let units = DeploymentHistory.joined(world.store.range(key))
         guard
             let rollback = try? Rollback(
                 to: version, in: history, units: units, secrets: nil, by: "user",

@@ -23,6 +23,7 @@ final class ApplicationTrial {
     private(set) lazy var runs = SimulatedRuns(self)
     private(set) var retirements: SimulatedRetirements?
     private(set) var autoUpdates: SimulatedAutoUpdates?
+    private(set) var largeProject: LargeProject?
     private(set) lazy var starts = StartChecks(self)
     private(set) lazy var outcomes = OutcomeChecks(self)
     /// When the store, the leader or any machine was last out of touch.
@@ -40,6 +41,7 @@ final class ApplicationTrial {
         view.volumes = []
         hosts = world.nodes.map { ApplicationHost($0, self) }
         retirements = SimulatedRetirements(self, options)
+        largeProject = LargeProject(self, seed: options.seed)
         project.updatesItself = world.scenario.controllers.contains(.imageUpdates)
         if project.updatesItself { autoUpdates = SimulatedAutoUpdates(self, seed: options.seed) }
     }
@@ -96,6 +98,7 @@ final class ApplicationTrial {
         runs.tick()
         retirements?.tick()
         autoUpdates?.tick()
+        largeProject?.tick()
         starts.tick()
         outcomes.tick()
         world.after(.seconds(1)) { [unowned self] in tick() }
