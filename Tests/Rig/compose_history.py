@@ -204,10 +204,11 @@ def transact(*operations):
 
 
 def keys_of(project):
-    """The system keys that name it, except those of the timeline and of problems."""
+    """The system keys that name it, except for events, problems, and what is kept for an hour: addresses and images."""
+    kept = ("\0events/", "\0health/problems/", "\0network/plan/services/", "\0pushed/names/")
     pairs = transact({"range": {"key": "\0", "end": "\1", "keys_only": True}})[0]["range"]["pairs"]
     keys = [pair.get("key") or base64.b64decode(pair["key64"]).decode(errors="replace") for pair in pairs]
-    return [key[1:] for key in keys if project in key and not key.startswith(("\0events/", "\0health/problems/"))]
+    return [key[1:] for key in keys if project in key and not key.startswith(kept)]
 
 
 @slow
