@@ -43,6 +43,11 @@ import Testing
         #expect(report?.counters.switches == 1 && report?.violation == nil)
     }
 
+    @Test func aLargeProjectIsDeployedChangedAndRemoved() {
+        let report = ClusterSimulation.run(options(4, only: "scale"))
+        #expect(report.violation == nil && report.counters.largeProjects == 1)
+    }
+
     @Test func aSeedMakesTheSameRunAgain() {
         var options = ClusterSimulation.Options(seed: 5)
         options.hasApplication = true
