@@ -17,8 +17,9 @@
 /// - A problem that has begun lasts for as long as its subject has any finding.
 /// - Planned work begins no problem, unless it overruns.
 ///
-/// Imports: `ClusterModel`, `ImageCatalog`, `Patches`, `Placement`, `Records`, `Volumes`,
-/// `ServiceRegistration`, `UnitFiles`, `Prometheus`, `Wire`, `Base`. Never: the store, files, clocks.
+/// Imports: `ClusterModel`, `ImageCatalog`, `IngressModel`, `Patches`, `Placement`, `Records`,
+/// `Volumes`, `ServiceRegistration`, `UnitFiles`, `Prometheus`, `Wire`, `Base`. Never: the store,
+/// files, clocks.
 package import Base
 package import ClusterModel
 internal import IngressModel

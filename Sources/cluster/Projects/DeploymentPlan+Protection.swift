@@ -52,8 +52,7 @@ extension DeploymentPlan {
     }
 
     private func uses(_ units: [ServiceUnit]) -> [SecretUse] {
-        SecretUse.all(
-            of: units, secrets.stored.merging(secrets.added.map { ($0.name, $0.value) }) { $1 })
+        SecretUse.all(of: units, secrets.stored)
     }
 
     /// Of the values that only the history needs. An earlier release has recorded no others.
@@ -61,7 +60,7 @@ extension DeploymentPlan {
         let needed = { (units: [ServiceUnit]) in
             units.flatMap { $0.file.neededSecrets(of: $0.name) }
         }
-        let current = Set(needed(old + new) + previous.secrets)
+        let current = Set(needed(old + new) + previous.secrets + secrets.added.map(\.name))
         let stems = Set(needed(old).compactMap(SecretUse.stem))
         let ofVariables = Set(old.compactMap(\.spec.environmentSecret).compactMap(SecretUse.stem))
         return secrets.stored.sorted { $0.key < $1.key }.flatMap { name, value -> [UInt64] in

@@ -157,9 +157,9 @@ package struct Rollback {
 
     private func checkSecrets(of protection: KeptProtection, _ project: String) throws(PlanRefusal)
     {
-        let known = Set(protection.secrets.stored.keys).union(protection.secrets.added.map(\.name))
+        let known = protection.secrets.stored
         let needed = protection.units.flatMap { $0.file.neededSecrets(of: $0.name) }
-        guard let missing = needed.first(where: { !known.contains($0) }) else { return }
+        guard let missing = needed.first(where: { known[$0] == nil }) else { return }
         throw .failed("\(failure(project)): its secret '\(project):\(missing)' was removed")
     }
 
