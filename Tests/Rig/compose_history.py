@@ -254,10 +254,11 @@ def transact(*operations):
 
 
 def keys_of(project):
-    """The system keys that name it, except those of the timeline and of problems."""
+    """The system keys that name it, except for events, problems, and what is kept for an hour: addresses and images."""
+    kept = ("\0events/", "\0health/problems/", "\0network/plan/services/", "\0pushed/names/")
     pairs = transact({"range": {"key": "\0", "end": "\1", "keys_only": True}})[0]["range"]["pairs"]
     keys = [pair.get("key") or base64.b64decode(pair["key64"]).decode(errors="replace") for pair in pairs]
-    return [key[1:] for key in keys if project in key and not key.startswith(("\0events/", "\0health/problems/"))]
+    return [key[1:] for key in keys if project in key and not key.startswith(kept)]
 
 
 @slow
@@ -267,13 +268,16 @@ def test_a_large_project_is_deployed_rolled_back_and_removed():
     for number in range(9):
         services[f"s{number}"]["configs"] = ["large"]
     services["web"] = {"command": WAIT, "env_file": "edition", "deploy": {"update_config": {"monitor": "1s"}}}
-    folder = create("bulky", services, {"large": "x" * 125_000}, configs={"large": {"file": "large"}})
+    services["web"]["configs"] = ["large"]
+    folder = create("bulky", services, {}, configs={"large": {"file": "large"}})
     for edition in (1, 2):
         (folder / "edition").write_text(f"EDITION={edition}\n")
+        (folder / "large").write_text(str(edition) * 125_000)
         compose(folder, "up")
     assert sum(key.startswith("history-units/") for key in keys_of("bulky")) > 2
     compose(folder, "rollback", "--yes")
-    assert compose(folder, "exec", "-T", "web", "--", "sh", "-c", "echo $EDITION").stdout == "1\n"
+    # The file goes back, and the secret variable stays.
+    assert compose(folder, "exec", "-T", "web", "--", "sh", "-c", "head -c 1 /large; echo $EDITION").stdout == "12\n"
     compose(folder, "down")
     until("nothing of it is left", lambda: not keys_of("bulky"))
 
