@@ -95,7 +95,8 @@ def test_it_manages_only_its_volumes():
     deployer("volume", "move", "blog_files", target)
     assert home("blog_files") == target and inside("cat /files/note") == "first\n"
     assert "--units-of store" in deployer("volume", "export", "store:store_files", code=1).stderr
-    assert "has no volume" in deployer("volume", "export", "store_files", code=1).stderr
+    assert "does not cover" in deployer("volume", "export", "store_files", code=1).stderr
+    assert "has no volume" in deployer("volume", "move", "store_files", target, code=1).stderr
     assert "not named after" in deployer("volume", "remove", "dpkg", "--yes", code=1).stderr
 
 

@@ -258,7 +258,8 @@ def test_ports_answer_on_every_machine_and_belong_to_one_project():
     assert speak(N1, 2222) == speak(N1, 2222, f"PROXY TCP4 {CLIENT} 192.0.2.1 5000 22\r\n") == "name\n"
     trust("default")
     other = save("other.service", echo.format("", "2222"))
-    assert "cannot share a port" in martlet("unit", "start", "--namespace=other", other, code=1).stderr
+    refusal = martlet("unit", "start", "--namespace=other", other, code=1).stderr
+    assert "cannot have the port 2222/tcp" in refusal and "of project 'edge'" in refusal, refusal
 
 
 @slow
