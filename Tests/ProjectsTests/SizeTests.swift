@@ -16,7 +16,7 @@ private typealias T = TestCluster
 enum Shape: CaseIterable {
     /// 256 services, each with secret variables.
     case services
-    /// Units of 256 KiB, which are too large for one transaction and for one key of the history.
+    /// A unit of 256 KiB. Three are too large for a transaction, and five for a key of the history.
     case unitFiles
     /// 2,048 secrets, 64 in each service, and some of them of 256 KiB.
     case secrets
@@ -28,7 +28,7 @@ enum Shape: CaseIterable {
     fileprivate var count: Int {
         switch self {
         case .services: 256
-        case .unitFiles: 5
+        case .unitFiles: 1
         case .secrets: 32
         case .lists: 2
         case .dependencies: 70
@@ -149,15 +149,23 @@ extension TestCluster {
 
     @Test(arguments: Shape.allCases)
     mutating func aProjectAtTheLimitsIsCreatedChangedRolledBackAndRemoved(shape: Shape) throws {
+        try live(at: shape, count: shape.count)
+    }
+
+    @Test mutating func unitsBeyondOneTransactionAreCreatedChangedRolledBackAndRemoved() throws {
+        try live(at: .unitFiles, count: 5)
+    }
+
+    private mutating func live(at shape: Shape, count: Int) throws {
         if shape == .lists { cluster.planner = IngressPlanner() }
         for edition in 1...2 {
-            #expect(try cluster.up(at: shape, edition) == .deployed)
+            #expect(try cluster.up(at: shape, edition, count: count) == .deployed)
         }
-        #expect(try cluster.up(at: shape, 3, crashes: true) == .rolledBack)
-        expect(2, in: shape.count)
+        #expect(try cluster.up(at: shape, 3, count: count, crashes: true) == .rolledBack)
+        expect(2, in: count)
         let rollback = try cluster.rollback(to: 1, secrets: Set(cluster.secrets.keys))
         #expect(cluster.complete(rollback.writes) == .deployed)
-        expect(1, in: shape.count)
+        expect(1, in: count)
         #expect(cluster.record?.volumes.count == (shape == .lists ? 256 : 0))
         try cluster.remove()
         #expect(cluster.ownKeys == [])
