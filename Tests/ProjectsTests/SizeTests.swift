@@ -13,10 +13,10 @@ import Wire
 private typealias T = TestCluster
 
 /// A project at some of the limits in the reference.
-enum Shape: CaseIterable {
+enum Shape {
     /// 256 services, each with secret variables.
     case services
-    /// A unit of 256 KiB. Three are too large for a transaction, and five for a key of the history.
+    /// Units of 256 KiB, which are too large for one transaction and for one key of the history.
     case unitFiles
     /// 2,048 secrets, 64 in each service, and some of them of 256 KiB.
     case secrets
@@ -28,7 +28,7 @@ enum Shape: CaseIterable {
     fileprivate var count: Int {
         switch self {
         case .services: 256
-        case .unitFiles: 1
+        case .unitFiles: 5
         case .secrets: 32
         case .lists: 2
         case .dependencies: 70
@@ -147,25 +147,24 @@ extension TestCluster {
             sourceLocation: location)
     }
 
-    @Test(arguments: Shape.allCases)
+    @Test(arguments: [Shape.services, .lists])
     mutating func aProjectAtTheLimitsIsCreatedChangedRolledBackAndRemoved(shape: Shape) throws {
-        try live(at: shape, count: shape.count)
+        try live(at: shape)
     }
 
-    @Test mutating func unitsBeyondOneTransactionAreCreatedChangedRolledBackAndRemoved() throws {
-        try live(at: .unitFiles, count: 5)
-    }
+    @Test(arguments: [Shape.unitFiles, .secrets, .dependencies])
+    mutating func soIsAProjectAtTheLimitsOfBytes(shape: Shape) throws { try live(at: shape) }
 
-    private mutating func live(at shape: Shape, count: Int) throws {
+    private mutating func live(at shape: Shape) throws {
         if shape == .lists { cluster.planner = IngressPlanner() }
         for edition in 1...2 {
-            #expect(try cluster.up(at: shape, edition, count: count) == .deployed)
+            #expect(try cluster.up(at: shape, edition) == .deployed)
         }
-        #expect(try cluster.up(at: shape, 3, count: count, crashes: true) == .rolledBack)
-        expect(2, in: count)
+        #expect(try cluster.up(at: shape, 3, crashes: true) == .rolledBack)
+        expect(2, in: shape.count)
         let rollback = try cluster.rollback(to: 1, secrets: Set(cluster.secrets.keys))
         #expect(cluster.complete(rollback.writes) == .deployed)
-        expect(1, in: count)
+        expect(1, in: shape.count)
         #expect(cluster.record?.volumes.count == (shape == .lists ? 256 : 0))
         try cluster.remove()
         #expect(cluster.ownKeys == [])

@@ -59,6 +59,7 @@ def await_all_pairs():
     until("all is well", lambda: not {row["kind"] for row in query("health")["problems"]} - {"machine-unstable"})
 
 
+@slow
 def test_they_take_part_in_the_network_and_in_logs_and_exec():
     assert [row["name"] for row in query("store", "member", "list")["members"]] == ["n1"]
     for name in NAMES:
@@ -80,6 +81,7 @@ def test_the_tunnels_return_after_reboots():
         await_all_pairs()
 
 
+@slow
 @needs(test_they_take_part_in_the_network_and_in_logs_and_exec)
 def test_a_cloud_config_makes_them_trust_the_owners_release_key():
     key = FOLDER / "owner.pem"
@@ -110,6 +112,7 @@ def remote(shell, *words, code=0, **variables):
     return done
 
 
+@slow
 def test_the_script_runs_the_cli_on_a_member():
     PROJECT.mkdir()
     (PROJECT / "page").write_text("from the laptop\n")

@@ -181,6 +181,7 @@ def git(folder, *words):
     subprocess.run(["git", "-C", folder, *identity, *words], check=True, capture_output=True)
 
 
+@slow
 def test_an_old_checkout_takes_nothing_away_unasked():
     def clone(name, *options):
         git(FOLDER, "clone", *options, f"file://{folder}", name)

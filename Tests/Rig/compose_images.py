@@ -80,6 +80,7 @@ def test_a_machine_gets_an_image_that_the_registry_has_deleted():
     compose("kept", services, "down")
 
 
+@slow
 def test_the_image_of_a_plain_unit_is_kept_too():
     digest = push("plain:1", "pinned", Cmd=SERVE)
     file = FOLDER / "plain@.container"

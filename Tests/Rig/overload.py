@@ -1,6 +1,6 @@
 """Members on slow processors that are starved until they have no leader, and must then recover by themselves.
 
-Run by `compose/check --all`; alone: `python3 Tests/Rig/overload.py [TEST …]`.
+Run by `compose/soak rig`; alone: `MARTLET_SOAK=1 python3 Tests/Rig/overload.py [TEST …]`.
 """
 
 import base64
@@ -11,7 +11,7 @@ import subprocess
 import time
 
 import releases
-from image_nodes import main, node, until
+from image_nodes import main, node, slow, until
 from nodes import NODES, main_pid, rig_folder, throughout, unit
 from releases import FOLDER, MARTLET, command, martlet, query, sh
 from rig_commands import live_process
@@ -120,6 +120,7 @@ def is_healthy():
     return sum(row["there"] for row in query("machine", "list", "--timeout", "10s") or []) == len(NODES)
 
 
+@slow
 def test_starved_members_recover_without_a_storm_of_handshakes():
     links = until("all members are connected", lambda: len(now := connections(PEER_PORT, ESTABLISHED)) == 12 and now)
     for name in NODES:
@@ -148,6 +149,7 @@ def succeeding(*words):
     assert process.returncode == 0, said.read_text()
 
 
+@slow
 def test_a_move_and_a_start_say_that_the_store_has_no_quorum_and_then_end():
     (FOLDER / "late.service").write_text(LATE)
     (FOLDER / "keeper.service").write_text(KEEPER)
@@ -195,6 +197,7 @@ def restart_while_stalled(member, witness):
     throughout("the last reports stay", lambda: running() == len(NODES), 2)
 
 
+@slow
 def test_a_report_that_waited_in_a_stalled_member_does_not_replace_a_later_one():
     def leader():
         members = (query("status") or {}).get("members", [])
@@ -210,6 +213,7 @@ def test_a_report_that_waited_in_a_stalled_member_does_not_replace_a_later_one()
             restart_while_stalled(member, witness)
 
 
+@slow
 def test_the_log_names_the_watchdog():
     def log():
         return node("n1", "journalctl", "--no-pager", "-o", "cat", "-u", unit("n1")).stdout

@@ -29,7 +29,7 @@ RESTORE_NOTICE = "the store was restored"
 one_offs = []
 
 
-def boot_member(change=lambda disk: None):
+def boot_member(change):
     up(1)
     FIXTURE.unpack_operators_files()
     # The manual says to correct this after a move.
@@ -42,6 +42,14 @@ def boot_member(change=lambda disk: None):
         units = on_disk(disk, SCHEDULER).glob("*.service")
         one_offs[:] = [path.name for path in units if b"[X-Run]" in path.read_bytes()]
         change(disk)
+
+
+def write_the_note_again(disk):
+    """So none of the files is left that the volume of `web` had at its recorded census."""
+    note = on_disk(disk, f"{VOLUMES}/shop_web/_data/note")
+    text = note.read_text()
+    note.unlink()
+    note.write_text(text)
 
 
 def on_disk(disk, path):
@@ -123,10 +131,11 @@ def test_the_lost_writes_and_the_outages_are_remembered():
     until("n2's earlier outage is named", lambda: "after 1 outage" in problem("machine-offline", "n2").get("cause", ""))
 
 
-def test_the_census_tells_that_all_files_are_new():
-    """Unpacking has made them again, so they have vanished since the recorded census."""
+def test_the_census_tells_new_files_from_those_that_tar_has_put_back():
     cause = until("it is noticed", lambda: problem("volume-began-again", "shop_web"))["cause"]
     assert re.search(r"\d{4}-\d\d-\d\d", cause)[0] == time.strftime("%F", time.gmtime(seen("time"))), cause
+    began_again = [row["subject"] for row in query("health")["problems"] if row["kind"] == "volume-began-again"]
+    assert began_again == [volume("web")], began_again
 
 
 def test_a_write_to_a_relative_mount_becomes_a_volume():
@@ -273,4 +282,4 @@ def test_a_blank_machine_recovers_the_volumes_and_a_worker_brings_back_what_happ
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), boot_member)
+    main(__doc__, globals(), lambda: boot_member(write_the_note_again))

@@ -1,7 +1,8 @@
 """A year of a project on three members with default settings. The tests run in order.
 
-The soak has 200 deployments of 30 services and three rollouts, and the check a short form. After each step the replicas
-are spread, no protection is less than before, no request for the front page has failed, and no row is missing.
+The soak has 200 deployments of 30 services with three rollouts and a staging copy, and the check the first few. After
+each step the replicas are spread, no protection is less than before, no request for the front page has failed, and no
+row is missing.
 """
 
 import collections
@@ -23,9 +24,10 @@ from releases import FOLDER, bundle, cluster, martlet, query
 from volume_copies import rows
 from year_project import NAMED, REPLICAS, Protections
 
-SERVICES, DEPLOYMENTS, FIRST = (30, 200, 20) if IS_SOAK else (6, 6, 4)
-# The last one is early, because a reboot hides what the daemons' memory has gained.
-RELEASES = ["2", "2.2", "2.3"] if IS_SOAK else ["2"]
+SERVICES, DEPLOYMENTS, FIRST = (30, 200, 20) if IS_SOAK else (6, 5, 4)
+# The release that follows a deployment. The last is early, because a reboot hides what the daemons' memory has gained.
+ROLLOUTS = {25: "2", 35: "2.2", 45: "2.3"}
+STAGING = 30
 DOMAIN, VOLUME = "year.test", "year:year_rows"
 PAGES, ROWS = Ledger(rig_folder() / "pages.jsonl"), Ledger(rig_folder() / "rows.jsonl")
 MIB = 1 << 20
@@ -40,8 +42,8 @@ RETAINED_KEYS = {
     "pushed": DEPLOYMENTS * 1024,
 }
 if not IS_SOAK:
-    # The history has six of its ten versions at first, and eight at the end.
-    RETAINED_KEYS |= {"history": 2 * 1280, "history-units": 2 * 6144}
+    # The history has six of its ten versions at first, and seven at the end.
+    RETAINED_KEYS |= {"history": 1536, "history-units": 7168}
 RETAINED_FILES = {
     # The client's rows, in the volume and its copies.
     "var/lib/containers/storage/volumes": 8 * MIB,
@@ -58,9 +60,11 @@ RETAINED_FILES = {
     # 48 hours of revisions, whose pages are used again, and a second segment of the WAL: store.md.
     "var/lib/martlet/store": 128 * MIB,
 }
-# Images and the services' addresses stay for an hour, and certificates until they expire.
-OUTLAST_DOWN = ("pushed/", "network/plan/services/", "secrets/.ingress/")
-OUTLAST_DOWN += tuple(f"network/ingress/{kind}/" for kind in ("certificates", "orders", "renewals"))
+# Images, the services' addresses and the results of moves stay for up to an hour, and certificates until they expire.
+OUTLASTS_DOWN = re.compile(
+    r"pushed/|network/plan/services/|volumes/\w+:\+operation\."
+    r"|secrets/\.ingress/|network/ingress/(certificates|orders|renewals)/"
+)
 # The flight recorder, the WAL for lagging members, and the writes between checkpoints: store.md.
 RETAINED_BY_A_MEMBER = (16 + 16 + 20) * MIB
 
@@ -168,6 +172,32 @@ def deploy_from_the_old_checkout():
     assert query("compose", "ps", "-p", "year")["version"] == before
 
 
+def roll_out(version):
+    with step(f"the rollout of {version}"):
+        martlet("update", "rollout", bundle(version), "--yes", "--timeout", "20m")
+    assert {row["version"] for row in query("machine", "list")} == {version}
+
+
+def try_a_staging_copy():
+    """It gets the data of production, but not its public port."""
+    checkout, archive = year.checkouts[0], FOLDER / "rows.tar"
+    staging = ("-p", "staging", "--env-file", checkout.folder / "staging.env")
+    variables = year.variables() | {"DOMAIN": "staging.test"}
+    with step("a staging copy"):
+        checkout.write_variables(variables, "staging.env")
+        refusal = checkout.compose(*staging, "up", code=1).stderr
+        assert "1883" in refusal and "'year'" in refusal, refusal
+        acknowledged = {entry.row for entry in ROWS.entries() if entry.error is None}
+        martlet("volume", "export", VOLUME, "-o", archive)
+        martlet("volume", "import", "staging:staging_rows", archive, "--yes")
+        checkout.write_variables(variables | {"PORT": 1884}, "staging.env")
+        checkout.compose(*staging, "up")
+        assert set(read_rows("book.staging.test")) >= acknowledged
+    deploy()
+    with step("the end of the staging copy"):
+        checkout.compose(*staging, "down", "--volumes", "--yes")
+
+
 def live_until(count):
     """The deployments that add a protection or replace the key are followed by the mistakes that would undo them."""
     while year.count < count:
@@ -175,6 +205,10 @@ def live_until(count):
         if year.count % 50 == 2 or year.count % 12 == 4:
             deploy_from_the_old_checkout()
             roll_back()
+        if year.count in ROLLOUTS:
+            roll_out(ROLLOUTS[year.count])
+        if year.count == STAGING:
+            try_a_staging_copy()
 
 
 def measure():
@@ -223,16 +257,6 @@ def test_deployments_and_rollbacks_keep_every_protection():
 
 
 @needs(test_deployments_and_rollbacks_keep_every_protection)
-def test_rollouts_leave_the_replicas_spread():
-    for number, version in enumerate(RELEASES, 1):
-        with step(f"the rollout of {version}"):
-            soak = [] if IS_SOAK else ["--soak", "2s"]
-            martlet("update", "rollout", bundle(version), *soak, "--yes", "--timeout", "20m")
-        assert {row["version"] for row in query("machine", "list")} == {version}
-        live_until(FIRST + number * DEPLOYMENTS // 20)
-
-
-@needs(test_deployments_and_rollbacks_keep_every_protection)
 def test_replicas_return_to_a_drained_machine():
     (web,) = [row for row in query("compose", "ps", "-p", "year")["services"] if row["service"] == "web"]
     name = web["machines"][0]
@@ -243,27 +267,7 @@ def test_replicas_return_to_a_drained_machine():
 
 
 @needs(test_deployments_and_rollbacks_keep_every_protection)
-def test_a_staging_copy_takes_nothing_from_production():
-    checkout, archive = year.checkouts[0], FOLDER / "rows.tar"
-    staging = ("-p", "staging", "--env-file", checkout.folder / "staging.env")
-    variables = year.variables() | {"DOMAIN": "staging.test"}
-    with step("a staging copy"):
-        checkout.write_variables(variables, "staging.env")
-        refusal = checkout.compose(*staging, "up", code=1).stderr
-        assert "1883" in refusal and "'year'" in refusal, refusal
-        acknowledged = {entry.row for entry in ROWS.entries() if entry.error is None}
-        martlet("volume", "export", VOLUME, "-o", archive)
-        martlet("volume", "import", "staging:staging_rows", archive, "--yes")
-        checkout.write_variables(variables | {"PORT": 1884}, "staging.env")
-        checkout.compose(*staging, "up")
-        assert set(read_rows("book.staging.test")) >= acknowledged
-    deploy()
-    with step("the end of the staging copy"):
-        checkout.compose(*staging, "down", "--volumes", "--yes")
-
-
-@needs(test_deployments_and_rollbacks_keep_every_protection)
-def test_nothing_grows_beyond_its_retention():
+def test_in_the_rest_of_the_year_nothing_grows_beyond_its_retention():
     live_until(DEPLOYMENTS)
     grown = []
     for (kind, name), size in sorted(measure().items()):
@@ -280,7 +284,7 @@ def test_down_ends_and_leaves_nothing():
 
     def leftovers():
         keys = footprint.system_keys()
-        return [key for key in keys if re.search("year|staging", key) and not key.startswith(OUTLAST_DOWN)]
+        return [key for key in keys if re.search("year|staging", key) and not OUTLASTS_DOWN.match(key)]
 
     until("nothing else is left", lambda: not leftovers())
     martlet("health", "--wait", "--timeout", "2m")

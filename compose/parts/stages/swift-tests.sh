@@ -6,7 +6,7 @@ source "$root/compose/parts/stages/lanes.sh"
 source "$root/compose/parts/stages/costs.sh"
 
 # The tests that take more than 15 seconds and guard code that rarely changes. Only the soak runs them.
-readonly slow_tests='/(mistakesAreFound|completionsAreMadeForBashAndZsh|everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem|machinesAreReplacedOlderProgramsRefusedBackupsRestored|unitsBeyondOneTransactionAreCreatedChangedRolledBackAndRemoved|aLargeVersionLosesItsPlainValuesAndLeavesTheHistoryWhole)\('
+readonly slow_tests='/(mistakesAreFound|completionsAreMadeForBashAndZsh|everyVerbTakesTheGlobalOptionsAndItsHelpOnlyPointsToThem|machinesAreReplacedOlderProgramsRefusedBackupsRestored|soIsAProjectAtTheLimitsOfBytes|aLargeVersionLosesItsPlainValuesAndLeavesTheHistoryWhole)\('
 
 # These two tests only run as the child process of another test, which starts them itself.
 readonly child_tests='^DiskTests\.(KillTests|PowerCutTests)/child\('
