@@ -143,6 +143,19 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
                 "Domain=a.test;IngressPort=2222 allow=::1", "IngressPort=2222",
                 "the port 2222/tcp to all"
             ),
+            (
+                "Domain=a.test;IngressPort=2222 allow=::1", "Domain=a.test;[X-Martlet];Public=2222",
+                "publishes the port 2222"
+            ),
+            (
+                "Domain=a.test;IngressPort=2222 allow=::1", "Domain=a.test;[X-Martlet];Public=2223",
+                "and not only to ::1"
+            ),
+            ("Domain=a.test;IngressPort=2222", "Domain=a.test;[X-Martlet];Public=2223", nil),
+            (
+                "Domain=a.test;IngressPort=2222 allow=::1;[X-Martlet];Public=25",
+                "Domain=a.test;IngressPort=2222 allow=::1;[X-Martlet];Public=25;Public=587", nil
+            ),
         ] as [(String, String, String?)])
     mutating func ofDomains(old: String, new: String, loss: String?) throws {
         #expect(try shop.up(["web": site + old]) == [])

@@ -10,6 +10,8 @@ struct DomainAccess {
     private var byHost: [String: [ServiceDomain]] = [:]
     private var byService: [String: [ServiceDomain]] = [:]
     private var claims: [(domain: ServiceDomain, service: String)] = []
+    /// The ports that the services' own machines open, where no restriction applies.
+    private var published: [(ports: PortRange, service: String)] = []
 
     init(_ units: [ServiceUnit]) {
         // Of two units that set one option of a domain, the first by name counts.
@@ -22,6 +24,7 @@ struct DomainAccess {
                 byService[unit.service, default: []].append(entry.domain)
                 claims.append((entry.domain, unit.service))
             }
+            published += unit.spec.publicPorts.map { ($0, unit.service) }
         }
     }
 
@@ -63,6 +66,25 @@ struct DomainAccess {
 
     /// A phrase for each way in which more clients would reach a service.
     func losses(to next: DomainAccess) -> [String] {
+        let bypasses = next.published.compactMap { loss(byPublishing: $0.ports, for: $0.service) }
+        return (lossesAtIngress(to: next) + bypasses).withoutRepeats
+    }
+
+    /// It takes the number of a restricted port, or opens a service that has only restricted ones.
+    private func loss(byPublishing ports: PortRange, for service: String) -> String? {
+        let own = published.filter { $0.service == service }.map(\.ports)
+        guard !own.contains(ports) else { return nil }
+        let same = claims.map(\.domain).filter {
+            $0.port?.isUDP == ports.isUDP && $0.port?.numbers.overlaps(ports.numbers) == true
+        }
+        let others = own.isEmpty ? (byService[service] ?? []).filter { $0.port != nil } : []
+        let lists = (same.isEmpty ? others : same).compactMap(serving).map(\.allowed)
+        guard let allowed = lists.first, !lists.contains([]) else { return nil }
+        return "publishes the port \(ports) of '\(service)' to all addresses, and not only to "
+            + allowed.joined(separator: ", ")
+    }
+
+    private func lossesAtIngress(to next: DomainAccess) -> [String] {
         (claims + next.claims).flatMap { domain, service -> [String] in
             guard let new = next.serving(domain),
                 let old = restriction(of: domain, wanted: new, for: service)
@@ -75,7 +97,7 @@ struct DomainAccess {
                     "opens \(title) to \($0), and not only to \(old.allowed.joined(separator: ", "))"
                 }, losesPassword ? "opens \(title) to clients without the password" : nil,
             ].compactMap { $0 }
-        }.withoutRepeats
+        }
     }
 
     /// Nil if there are none. An empty list allows all.
