@@ -15,6 +15,15 @@ import Wire
         #expect(try bench.put().get().header?.revision == 9)
     }
 
+    @Test func aTimeoutCountsFromTheCallAndNotFromItsTurn() {
+        let bench = Bench(members: 1)
+        let began = bench.client.loop.now
+        while Loop.clock.since(began) < .milliseconds(1) {}
+        let policy = CallPolicy(timeout: .seconds(1))
+        let call = bench.client.put(PutRequest(key: [1]), policy) { _ in }
+        #expect(call.deadline.since(began) >= .milliseconds(1_001))
+    }
+
     @Test func aDeadEndpointIsPassedOver() {
         let bench = Bench(members: 1, before: { [FakeMember.nowhere(on: $0)] })
         bench.members[0].onRequest = { $0.serve() }

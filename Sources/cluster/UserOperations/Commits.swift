@@ -59,8 +59,7 @@ extension Caller {
                     guard !isCommitted else { return then(.success(planned.1)) }
                     commit(what, attempts: attempts - 1, planning: plan, then: then)
                 }
-                // A large plan takes seconds, and the write's timeout counts from its turn's start.
-                client.loop.nextTurn { commit(what, planned.0, then: next) }
+                commit(what, planned.0, then: next)
             })
     }
 

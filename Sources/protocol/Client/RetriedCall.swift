@@ -61,9 +61,10 @@ package final class RetriedCall {
         self.encode = encode
         self.onPart = onPart
         self.then = then
-        started = client.loop.now
-        rounds = policy.rounds
-        deadline = policy.timeout.map { client.loop.now + $0 } ?? .never
+        // The caller may have worked for seconds in this turn.
+        let now = Loop.clock
+        (started, rounds) = (now, policy.rounds)
+        deadline = policy.timeout.map { now + $0 } ?? .never
     }
 
     /// It has completed or was cancelled.
