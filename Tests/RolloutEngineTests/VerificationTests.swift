@@ -111,6 +111,19 @@ import Wire
         #expect(cluster.advance(60) == "rolled back")
     }
 
+    @Test mutating func theMachineThatFailedInALaterWaveGoesBackFirst() throws {
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w")
+        cluster.advance()
+        cluster.advance(60)
+        try #require(cluster.beginWave() == ["m2"])
+        cluster.reboot()
+        cluster.set("web@2.service", on: "m2", crashes: true)
+        cluster.advance()
+        cluster.advance(30)
+        #expect(cluster.rollout.rollingBack && cluster.rollout.waveMachines == ["m2"])
+    }
+
     @Test mutating func aFaultThatTheOldVersionShowsTooIsTheMachines() throws {
         try failTrial()
         cluster.remove(trial.unit, from: "w")

@@ -4,16 +4,22 @@ internal import Wire
 /// Follows the machines of a release's rollout, which install, drain and reboot by themselves.
 extension RolloutController {
     mutating func followRelease() {
-        for index in rollout.machines.indices {
-            let machine = rollout.machines[index]
-            guard let record = cluster.updateRecords[machine.name] else { continue }
-            rollout.machines[index].stage = stage(of: machine, record)
-            if let failure = record.failure, failure.attempt == rollout.attempt {
-                react(to: failure, at: index)
-            }
+        updateStages()
+        for (index, machine) in rollout.machines.enumerated() {
+            guard let failure = cluster.updateRecords[machine.name]?.failure,
+                failure.attempt == rollout.attempt
+            else { continue }
+            react(to: failure, at: index)
         }
         followSwitches()
         awaitWave()
+    }
+
+    mutating func updateStages() {
+        for (index, machine) in rollout.machines.enumerated() {
+            guard let record = cluster.updateRecords[machine.name] else { continue }
+            rollout.machines[index].stage = stage(of: machine, record)
+        }
     }
 
     private func stage(of machine: RolloutMachine, _ record: UpdateRecord) -> RolloutStage {

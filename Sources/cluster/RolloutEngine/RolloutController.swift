@@ -67,10 +67,13 @@ package struct RolloutController {
             }
             takeBaseline()
         }
+        let wasRollingBack = rollout.rollingBack
         if rollout.kind == .release { followRelease() } else { followConfig() }
         followOffers()
         haltIfLockIsOverdue()
         if rollout.phase != .halted { judge() }
+        // The machines of the wave that has failed must be among those that a rollback chooses from.
+        if rollout.kind == .release, rollout.rollingBack != wasRollingBack { updateStages() }
         if !rollout.machines.contains(where: \.stage.isChanging) {
             if wasChanging { beginVerification() }
             if rollout.machines.contains(where: { $0.stage == .verifying }) {

@@ -1,5 +1,6 @@
 import ArgumentParser
 internal import Base
+import Glibc
 internal import UpdateSimulation
 
 /// Runs of `UpdateSimulation`, in place of the store's.
@@ -24,9 +25,8 @@ extension UpdateSimulation.Scenario: ExpressibleByArgument {}
 
 extension Simulate {
     func runUpdates(_ scenario: UpdateSimulation.Scenario) throws {
-
         var total = UpdateSimulation.Report()
-        var runs: UInt64 = 0
+        var (runs, broken) = (UInt64(0), 0)
         let options = UpdateSimulation.Options(machines: cluster.machines, isCalm: updates.calm)
         let flags =
             (cluster.machines.map { " --machines \($0)" } ?? "") + (updates.calm ? " --calm" : "")
@@ -37,7 +37,8 @@ extension Simulate {
                 print("seed \(seed &+ runs) failed: \(violation)")
                 print(
                     "replay: martlet-simulate --update \(scenario) --seed \(seed &+ runs)\(flags)")
-                throw ExitCode(1)
+                fflush(nil)
+                broken += 1
             }
             runs += 1
             total.powerCuts += report.powerCuts
@@ -61,6 +62,7 @@ extension Simulate {
                 + (scenario == .machine
                     ? ""
                     : "\(total.completions) complete rollouts, \(total.rollbacks) rollbacks, \(total.halts) halts, \(total.restores) restores, ")
-                + "no failure")
+                + (broken == 0 ? "no failure" : "\(broken) failed"))
+        if broken > 0 { throw ExitCode(1) }
     }
 }
