@@ -10,6 +10,7 @@ struct CensusTests {
         "tick() { touch ../t; until touch ../u; [ ../u -nt ../t ]; do :; done; }; cd db; tick; "
 
     private static let seed = "mkdir d; echo 1 | tee d/db d/page; touch -d @9 d/*"
+    private static let largeSeed = "mkdir d; seq 999 | split -l 1 -a 3 - d/x; touch -d @9 d/*"
 
     private static func putBack(_ paths: String) -> String {
         "tick; cd ..; tar cf all.tar \(paths); rm -r \(paths); tar xf all.tar"
@@ -46,6 +47,10 @@ struct CensusTests {
             ),
             // An image's files come back with their times, and what was written does not.
             (CensusTests.seed + "; echo 2 >>d/db; echo 2 >d/log", ["rm -r d; " + CensusTests.seed]),
+            (
+                CensusTests.largeSeed + "; mkdir d/z; echo 2 >d/z/upload",
+                ["rm -r d; " + CensusTests.largeSeed]
+            ),
         ] as [(String, [String])])
     func aLossIsNoticed(_ before: String, _ steps: [String]) throws {
         #expect(try beginsAgain(TestVolume(before), after: steps))

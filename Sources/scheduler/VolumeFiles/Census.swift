@@ -13,8 +13,8 @@ package import Wire
 /// A program such as Redis replaces its only file by a rename, and that is no loss. Afterwards it can
 /// look like a file that was deleted and made again, so a census is also taken before each start of a unit.
 ///
-/// A file that tar or a file backup has put back is born anew, with the time of its last change. It counts
-/// as left if the census was put back too, or if the census has it as a witness.
+/// A file that tar or a file backup has put back has a new birth time, and the old time of its last change.
+/// It counts as left if the census was put back too, or if the census has it as a witness.
 package struct Census {
     private struct File {
         let entry: TreeScan.Entry
@@ -24,6 +24,26 @@ package struct Census {
         var changed: UInt64 { Census.lastChange(entry.info) }
         /// It was copied here with its times, and has not been written since.
         var isCopied: Bool { changed < birth }
+    }
+
+    /// What a walk has found.
+    private struct Sample {
+        /// The first files, and the first that were written here.
+        var (files, written) = ([File](), [File]())
+        var count = 0
+        var hasSurvivor = false
+
+        var isEnough: Bool {
+            hasSurvivor && count > files.count && (!written.isEmpty || count > Limits.witnessSearch)
+        }
+
+        /// Each is "ID@SECONDS": a copy of that file has been changed at this time or later. Copied files
+        /// count only if there are no others, since an application may fill an empty volume with them again.
+        var witnesses: [String] {
+            (written.isEmpty && count <= Limits.witnessSearch ? files : written).map {
+                "\($0.id)@\(min($0.birth, $0.changed) / 1_000_000_000)"
+            }
+        }
     }
 
     private struct Enough: Error {}
@@ -102,18 +122,20 @@ package struct Census {
         let now = Loop.wallClock.nanoseconds
         let limit = max(last.newestBirth, last.time - min(last.time, Limits.tick.nanoseconds))
         let (witnesses, wasPutBack) = (Census.witnesses(in: last), wasPutBack)
-        let (files, hasSurvivor) = try sample { file in
+        let sample = try sample { file in
             !last.hasData || file.birth <= limit
                 || file.isCopied && (wasPutBack || witnesses[file.id] ?? .max <= file.changed)
         }
+        let files = sample.files
         let isContinued =
-            hasSurvivor || files.contains { last.files.contains($0.id) && mayBeRenamed($0, limit) }
+            sample.hasSurvivor
+            || files.contains { last.files.contains($0.id) && mayBeRenamed($0, limit) }
         var next = VolumeCensus(
             time: now, newestBirth: files.map(\.birth).max() ?? 0,
             hasData: last.hasData && isContinued || files.count > Limits.fewFiles
                 || files.contains { $0.entry.info.st_size > 0 },
             files: (files.count > Limits.fewFiles ? [] : files.map(\.id))
-                + Census.witnesses(among: files),
+                + sample.witnesses,
             freshStart: last.freshStart)
         if last.hasData, !isContinued, (try? place.checkLocal()) != nil {
             next.freshStart = VolumeFreshStart(
@@ -128,16 +150,7 @@ package struct Census {
         return Census.lastChange(info) < birth
     }
 
-    /// Each is "ID@SECONDS": a copy of that file has been changed at this time or later. Files that were
-    /// written here are preferred, since an application may fill an empty volume with the others again.
-    private static func witnesses(among files: [File]) -> [String] {
-        let written = files.filter { !$0.isCopied }
-        return (written.isEmpty ? files : written).map {
-            "\($0.id)@\(min($0.birth, $0.changed) / 1_000_000_000)"
-        }
-    }
-
-    /// Their times in nanoseconds, by their IDs.
+    /// The times of its witnesses in nanoseconds, by their IDs.
     private static func witnesses(in census: VolumeCensus) -> [String: UInt64] {
         var times: [String: UInt64] = [:]
         for parts in census.files.map({ $0.split(separator: "@") }) where parts.count == 2 {
@@ -151,24 +164,24 @@ package struct Census {
         UInt64(UInt32(clamping: info.st_mtim.tv_sec)) * 1_000_000_000 + UInt64(info.st_mtim.tv_nsec)
     }
 
-    /// Returns the first files, and whether any is left. It reads no more than that takes.
-    private func sample(isLeft: (File) -> Bool) throws -> ([File], Bool) {
-        var (files, isFound) = ([File](), false)
+    private func sample(isLeft: (File) -> Bool) throws -> Sample {
+        var sample = Sample()
         do {
             try TreeScan.walk(place.data) { entry in
                 guard entry.type == S_IFREG, !entry.name.starts(with: Census.ownFiles),
                     let birth = Census.birth(of: entry.cPath)
                 else { return }
                 let file = File(entry: entry, birth: birth)
-                isFound = isFound || isLeft(file)
-                if files.count <= Limits.fewFiles {
-                    files.append(file)
-                } else if isFound {
-                    throw Enough()
+                sample.count += 1
+                sample.hasSurvivor = sample.hasSurvivor || isLeft(file)
+                if sample.files.count <= Limits.fewFiles { sample.files.append(file) }
+                if sample.written.count <= Limits.fewFiles, !file.isCopied {
+                    sample.written.append(file)
                 }
+                if sample.isEnough { throw Enough() }
             }
         } catch is Enough {}
-        return (files, isFound)
+        return sample
     }
 
     /// A rename keeps the directory, and changes it after the file was written.

@@ -26,6 +26,8 @@ enum Limits {
     static let settling = 2
     /// The most files of a volume that an application is thought to replace all at once.
     static let fewFiles = 64
+    /// A census looks among this many files for one that was written in place.
+    static let witnessSearch = 10_000
     /// How far the timestamps of files may lag behind the clock.
     static let tick = Instant.Span.milliseconds(20)
     /// A copy leaves this much free, or a tenth of a smaller file system.
