@@ -19,6 +19,8 @@ final class Bench {
     var broken: String?
     /// What the sending tasks report.
     var freshStarts: [VolumeFreshStart] = []
+    /// The copies whose machines do not find them.
+    var missing: [UInt64] = []
     var pulls = StandbyImages()
     private var work = VolumeWork()
     private var controller = VolumeController()
@@ -134,7 +136,7 @@ final class Bench {
             VolumeTaskReport(
                 name: $0.name, done: $0.action != failing,
                 failure: $0.action == failing ? "no space" : "", permanent: isPermanent,
-                freshStarts: freshStarts)
+                freshStarts: freshStarts, missing: missing.contains($0.copy))
         }
         work.apply(
             KeyValue(key: SystemKeys.volumeReports + machine),

@@ -109,6 +109,19 @@ struct MachineNotesTests {
         }
     }
 
+    @Test func aDivergedCopyThatItsMachineLacksIsNotListed() throws {
+        bench.submit(try bench.request.promote(from: "m2").0)
+        bench.run()
+        let backup = bench.view.volumeTransfers
+        try #require(diverged.count == 1)
+        bench.missing = diverged
+        bench.restore(backup)
+        report("m1", "m2")
+        bench.run()
+        #expect(diverged == [])
+        #expect(bench.problems.contains { $0.contains("no machine of the cluster has them") })
+    }
+
     @Test func aMachineDeletesNothingBeforeItsNotesAreRecalled() throws {
         empty()
         bench.restore(VolumeTransfers())
@@ -120,6 +133,8 @@ struct MachineNotesTests {
         #expect(bench.copies == ["discarded m2"])
         report("m2")
         bench.run(1)
-        #expect(diverged.count == 1 && bench.tasks["m2"]?.map(\.keep.count) == [1])
+        let tasks = bench.tasks["m2"] ?? []
+        #expect(diverged.count == 1 && tasks.map(\.action) == [.discard, .find])
+        #expect(tasks.first?.keep.count == 1)
     }
 }

@@ -102,6 +102,32 @@ import Wire
         #expect(try !volume.store(copy: 4).install() && volume.sh("cat db/f") == "1")
     }
 
+    @Test func aDivergedCopyIsFoundUnderALaterIDAndKeepsItsOwn() throws {
+        let volume = try TestVolume("echo 1 >f")
+        try volume.copy(5)
+        #expect(try !volume.store(copy: 6).find())
+        #expect(try !volume.store(copy: 4, keep: [Hex.id(UInt64(5))]).find())
+        for _ in 1...2 { #expect(try volume.store(copy: 4).find()) }
+        try volume.store(copy: 7, keep: [Hex.id(UInt64(4))]).prepare()
+        #expect(try volume.sh("cat .martlet-copies/db/copy-*4/data/f") == "1")
+    }
+
+    @Test func aVolumeThatIsMadeAfterItsFirstCopyIsNotTakenForARecreatedOne() throws {
+        let volume = try TestVolume("rmdir ../db")
+        let sender = Sender(try volume.store(copy: 1)) { _, _ in 0 }
+        #expect(try sender.copyAtRest() == [nil])
+        // A file system's clock is coarser than that of the copy.
+        var task = try volume.store(copy: 2).task
+        (task.action, task.lastFrozenAt) = (.sendFrozen, sender.progress.frozenAt - 1_000_000_000)
+        try volume.sh("mkdir db")
+        let isRecreated = {
+            try RemoteCopy(store: CopyStore(task, root: volume.root), tls: []).isRecreated()
+        }
+        #expect(try isRecreated())
+        task.lastAbsent = sender.progress.absent
+        #expect(try !isRecreated())
+    }
+
     @Test(arguments: ["", "..", "../etc", "a//b", "/etc", "martlet/store", "containers", "db-%H"])
     func aNameCannotLeadElsewhere(_ name: String) {
         #expect(

@@ -887,7 +887,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_set__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_set__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_progress__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_progress__field_descriptors[6] =
 {
   {
     "total_bytes",
@@ -949,8 +949,21 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_progress__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "absent",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Volume__VolumeProgress, n_absent),
+    offsetof(Martlet__Volume__VolumeProgress, absent),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_progress__field_indices_by_name[] = {
+  5,   /* field[5] = absent */
   1,   /* field[1] = done_bytes */
   3,   /* field[3] = frozen_at */
   2,   /* field[2] = network_bytes */
@@ -960,7 +973,7 @@ static const unsigned martlet__volume__volume_progress__field_indices_by_name[] 
 static const ProtobufCIntRange martlet__volume__volume_progress__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_progress__descriptor =
 {
@@ -970,7 +983,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_progress__descriptor =
   "Martlet__Volume__VolumeProgress",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeProgress),
-  5,
+  6,
   martlet__volume__volume_progress__field_descriptors,
   martlet__volume__volume_progress__field_indices_by_name,
   1,  martlet__volume__volume_progress__number_ranges,
@@ -2202,7 +2215,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_image__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_image__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[21] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descriptors[22] =
 {
   {
     "name",
@@ -2456,6 +2469,18 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "last_absent",
+    22,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Volume__VolumeTask, n_last_absent),
+    offsetof(Martlet__Volume__VolumeTask, last_absent),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
   1,   /* field[1] = action */
@@ -2469,6 +2494,7 @@ static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
   12,   /* field[12] = images */
   4,   /* field[4] = keep */
   15,   /* field[15] = keeps_spare */
+  21,   /* field[21] = last_absent */
   17,   /* field[17] = last_frozen_at */
   11,   /* field[11] = max_pause_ms */
   16,   /* field[16] = must_exist */
@@ -2483,7 +2509,7 @@ static const unsigned martlet__volume__volume_task__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__volume__volume_task__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 21 }
+  { 0, 22 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
 {
@@ -2493,7 +2519,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task__descriptor =
   "Martlet__Volume__VolumeTask",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTask),
-  21,
+  22,
   martlet__volume__volume_task__field_descriptors,
   martlet__volume__volume_task__field_indices_by_name,
   1,  martlet__volume__volume_task__number_ranges,
@@ -2577,7 +2603,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_tasks__descriptor =
   (ProtobufCMessageInit) martlet__volume__volume_tasks__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[8] =
+static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field_descriptors[9] =
 {
   {
     "name",
@@ -2675,11 +2701,24 @@ static const ProtobufCFieldDescriptor martlet__volume__volume_task_report__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "missing",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Volume__VolumeTaskReport, missing),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__volume__volume_task_report__field_indices_by_name[] = {
   1,   /* field[1] = done */
   2,   /* field[2] = failure */
   7,   /* field[7] = fresh_starts */
+  8,   /* field[8] = missing */
   0,   /* field[0] = name */
   3,   /* field[3] = permanent */
   4,   /* field[4] = progress */
@@ -2689,7 +2728,7 @@ static const unsigned martlet__volume__volume_task_report__field_indices_by_name
 static const ProtobufCIntRange martlet__volume__volume_task_report__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor =
 {
@@ -2699,7 +2738,7 @@ const ProtobufCMessageDescriptor martlet__volume__volume_task_report__descriptor
   "Martlet__Volume__VolumeTaskReport",
   "martlet.volume",
   sizeof(Martlet__Volume__VolumeTaskReport),
-  8,
+  9,
   martlet__volume__volume_task_report__field_descriptors,
   martlet__volume__volume_task_report__field_indices_by_name,
   1,  martlet__volume__volume_task_report__number_ranges,
@@ -2934,7 +2973,7 @@ const ProtobufCEnumDescriptor martlet__volume__volume_loss_kind__descriptor =
   martlet__volume__volume_loss_kind__value_ranges,
   NULL,NULL,NULL,NULL   /* reserved[1234] */
 };
-static const ProtobufCEnumValue martlet__volume__volume_action__enum_values_by_number[8] =
+static const ProtobufCEnumValue martlet__volume__volume_action__enum_values_by_number[9] =
 {
   { "RECEIVE", "MARTLET__VOLUME__VOLUME_ACTION__RECEIVE", 0 },
   { "SEND", "MARTLET__VOLUME__VOLUME_ACTION__SEND", 1 },
@@ -2944,13 +2983,15 @@ static const ProtobufCEnumValue martlet__volume__volume_action__enum_values_by_n
   { "UNINSTALL", "MARTLET__VOLUME__VOLUME_ACTION__UNINSTALL", 5 },
   { "RETIRE", "MARTLET__VOLUME__VOLUME_ACTION__RETIRE", 6 },
   { "DISCARD", "MARTLET__VOLUME__VOLUME_ACTION__DISCARD", 7 },
+  { "FIND", "MARTLET__VOLUME__VOLUME_ACTION__FIND", 8 },
 };
 static const ProtobufCIntRange martlet__volume__volume_action__value_ranges[] = {
-{0, 0},{0, 8}
+{0, 0},{0, 9}
 };
-static const ProtobufCEnumValueIndex martlet__volume__volume_action__enum_values_by_name[8] =
+static const ProtobufCEnumValueIndex martlet__volume__volume_action__enum_values_by_name[9] =
 {
   { "DISCARD", 7 },
+  { "FIND", 8 },
   { "INSTALL", 4 },
   { "RECEIVE", 0 },
   { "RETIRE", 6 },
@@ -2966,9 +3007,9 @@ const ProtobufCEnumDescriptor martlet__volume__volume_action__descriptor =
   "VolumeAction",
   "Martlet__Volume__VolumeAction",
   "martlet.volume",
-  8,
+  9,
   martlet__volume__volume_action__enum_values_by_number,
-  8,
+  9,
   martlet__volume__volume_action__enum_values_by_name,
   1,
   martlet__volume__volume_action__value_ranges,

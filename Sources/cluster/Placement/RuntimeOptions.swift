@@ -15,6 +15,8 @@ package struct RuntimeOptions: Equatable, Sendable {
     package var secrets: [String] = []
     /// The data that it must not start without.
     package private(set) var volumes: [UnitVolume] = []
+    /// Those of them that have a record only once they are written to.
+    package private(set) var latentVolumes: [UnitVolume] = []
     package var images: [UnitImage] = []
     /// Its journal may have an error of podman.
     package var runsContainers = false
@@ -64,6 +66,9 @@ package struct RuntimeOptions: Equatable, Sendable {
         if unitSpec.withLatentVolumes.keepsData {
             let named = unitSpec.withLatentVolumes.volumes.map { $0.resolved(for: name) }
             volumes = named.isEmpty ? [UnitVolume(.sticky, name.description)] : named
+            latentVolumes = named.filter { volume in
+                !unitSpec.volumes.contains { $0.resolved(for: name) == volume }
+            }
         }
         images = UnitImage.all(unitSpec, file, text: text, of: name)
         runsContainers = file.settings.contains { setting in

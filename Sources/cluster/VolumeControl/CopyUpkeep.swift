@@ -17,21 +17,25 @@ struct CopyUpkeep {
                 adopt(copy)
             } else if let action = copy.action {
                 follow(copy, action)
+            } else if draft.isSought(copy), draft.hasRoom,
+                draft.work.report(copy.taskName(.find), by: copy.machine)?.missing == true
+            {
+                draft.change(copy) { $0.role = .discarded }
             }
         }
         for copy in draft.transfers.copies where copy.role == .standby || copy.role == .previous {
-            let role = role(of: copy)
-            if copy.role == .standby, role == .diverged, wasInstalled(copy) {
+            if copy.role == .standby, wasInstalled(copy) {
                 draft.delete(copy)
                 continue
             }
+            let role = role(of: copy)
             draft.change(copy) {
                 ($0.role, $0.imageFailure) = (role, draft.work.imageFailure(for: copy))
             }
         }
     }
 
-    /// Whether a move that the restored store does not know has used up this copy.
+    /// Whether a move or a promotion that the restored store does not know has used up this copy.
     private func wasInstalled(_ copy: VolumeCopy) -> Bool {
         copy.contents.volumes.allSatisfy {
             guard let stamp = draft.stamps[$0.volume]?[copy.machine] else { return false }
@@ -90,6 +94,15 @@ struct CopyUpkeep {
         let hasStandby = draft.transfers.copies(of: group.data).contains { $0.role == .standby }
         if group.standby != nil, !hasStandby, copy.machine != group.machine { return .standby }
         return draft.view.runningUnits(of: group).isEmpty ? .previous : .discarded
+    }
+}
+
+extension Draft {
+    /// Whether its machine is asked if it has the copy. A restore of the store, or a volume that did not
+    /// exist, leaves records of diverged copies without data, which an operator could not export.
+    func isSought(_ copy: VolumeCopy) -> Bool {
+        copy.role == .diverged && copy.place == .aside
+            && !transfers.operations.contains { $0.isUnderWay && $0.copy == copy.id }
     }
 }
 

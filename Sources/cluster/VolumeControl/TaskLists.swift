@@ -12,7 +12,8 @@ struct TaskLists {
     func write() {
         var lists: [String: [VolumeTask]] = [:]
         for copy in draft.transfers.copies {
-            if let task = upkeep(of: copy) { lists[copy.machine, default: []].append(task) }
+            guard let task = upkeep(of: copy) ?? search(for: copy) else { continue }
+            lists[copy.machine, default: []].append(task)
         }
         for operation in draft.transfers.operations where operation.isUnderWay {
             for (machine, task) in tasks(of: operation) { lists[machine, default: []].append(task) }
@@ -59,6 +60,16 @@ struct TaskLists {
             keepsSpare: others.contains { $0.role == .standby })
     }
 
+    /// The machine does it once for as long as it is listed, and before any copy that it receives.
+    private func search(for copy: VolumeCopy) -> VolumeTask? {
+        guard draft.isSought(copy), draft.view.machines[copy.machine] != nil else { return nil }
+        let recorded = draft.transfers.copies(of: copy.contents).map(\.id)
+        let arriving = draft.transfers.operations(on: copy.contents).filter { !$0.isOver }
+        return VolumeTask(
+            name: copy.taskName(.find), action: .find, data: copy.data, copy: copy.id,
+            keep: (recorded + arriving.map(\.copy)).map { Hex.id($0) })
+    }
+
     private func tasks(of operation: VolumeOperation) -> [(machine: String, VolumeTask)] {
         var task = VolumeTask(name: operation.taskName, data: operation.data, copy: operation.copy)
         guard draft.view.machines.has(operation.target, id: operation.targetID) else { return [] }
@@ -79,6 +90,7 @@ struct TaskLists {
         task.data?.units = group.data.units
         let standby = draft.transfers.standby(of: group.data)
         task.lastFrozenAt = standby?.progress?.frozenAt ?? 0
+        task.lastAbsent = standby?.progress?.absent ?? []
         // A drain also moves the volumes of units that have never run.
         task.mustExist =
             !operation.automatic || standby != nil || draft.transfers.backup(of: group.data) != nil

@@ -14,9 +14,9 @@ extension VolumeLedger {
         stamps.first { $0.volume == volume }
     }
 
-    /// Takes the assignment of a unit whose file names these volumes.
+    /// Takes the assignment of a unit whose file names these volumes. The `latent` ones may have no record.
     package mutating func accept(
-        _ grants: [VolumeGrant], for unit: String, using named: [UnitVolume]
+        _ grants: [VolumeGrant], for unit: String, using named: [UnitVolume], latent: [UnitVolume]
     ) {
         for grant in grants {
             guard let volume = grant.volume else { continue }
@@ -28,8 +28,11 @@ extension VolumeLedger {
         // A leader of an earlier release does not say whether the volume is meant to be new.
         for volume in named
         where stamp(of: volume) != nil && !grants.contains(where: { $0.volume == volume }) {
-            change(volume) {
-                ($0.awaitsLeader, $0.wasFound) = (false, false)
+            change(volume) { [cluster] in
+                // Neither does its backup, in which the volume may still be here.
+                $0.awaitsLeader = ![0, cluster].contains($0.cluster) && !latent.contains(volume)
+                guard !$0.awaitsLeader else { return }
+                $0.wasFound = false
                 if $0.tenure == .arrived { $0.tenure = .unstamped }
             }
         }
@@ -121,7 +124,8 @@ extension VolumeStamp {
             assign(to: task.data?.units ?? [], in: cluster)
             (tenure, successor, copy) = (.departed, task.peer, task.protects ? task.copy : 0)
         case .discard where tenure == .departed && copy == task.copy: copy = 0
-        case .uninstall, .discard, .receive, .send, .sendFrozen, .sendStopped, .unrecognized: break
+        case .uninstall, .discard, .find, .receive, .send, .sendFrozen, .sendStopped, .unrecognized:
+            break
         }
     }
 

@@ -59,6 +59,21 @@ struct CopyStore {
         task.baseCopy == 0 ? nil : try resolve(Hex.id(task.baseCopy)) ?? Hex.id(task.baseCopy)
     }
 
+    /// Whether the copy has data. One that `resolve` would choose takes its ID, so that it is not reused.
+    func find() throws -> Bool {
+        var hasData = false
+        for place in places where try Paths.exists(place.folder) {
+            let lock = try Paths.lock(place.folder)
+            defer { extendLifetime(lock) }
+            if try !Paths.exists(place.copy(id)), let later = try spares(of: place).last, later > id
+            {
+                try Paths.rename(place.copy(later), to: place.copy(id))
+            }
+            if try Paths.exists(place.copy(id) + "/data") { hasData = true }
+        }
+        return hasData
+    }
+
     // MARK: Receiving
 
     /// Brings the copy before the last up to the last, so that only new changes cross the network.

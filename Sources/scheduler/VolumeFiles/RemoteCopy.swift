@@ -50,7 +50,8 @@ struct RemoteCopy {
 
     /// Whether a volume was deleted and made again since the last standby copy.
     func isRecreated() throws -> Bool {
-        let paths = try store.places.map(\.data).filter(Paths.exists)
+        let copied = store.places.filter { !store.task.lastAbsent.contains($0.name.name) }
+        let paths = try copied.map(\.data).filter(Paths.exists)
         guard store.task.action == .sendFrozen, store.task.lastFrozenAt != 0, !paths.isEmpty else {
             return false
         }

@@ -70,6 +70,7 @@ final class Sender {
                 "something other than the volume's units has written to it during the last pass",
                 isPermanent: false)
         }
+        progress.absent = zip(store.places, scans).filter { $1 == nil }.map(\.0.name.name)
         return scans.map { $0?.digest }
     }
 

@@ -115,6 +115,7 @@ package enum VolumeHelper {
             case .uninstall: try Census.forgetting(all, store.uninstall)
             case .retire: try Census.forgetting(all, store.retire)
             case .discard: try store.discard()
+            case .find: report.missing = try !store.find()
             case .unrecognized: throw VolumeFailure("the task is of a later release")
             }
             report.done = true

@@ -69,7 +69,9 @@ final class AgentHost {
             if node.host == nil { world.checker.willPublish(world, node, key, value) }
             records.set(key, value)
         case .republish(let key): records.write(key)
-        case .startPublishing: records.begin()
+        case .startPublishing:
+            records.begin()
+            node.daemon?.volumes?.start()
         case .readClusterID:
             driver.send(.savedCluster(isSame: node.savedCluster.map { $0 == process.cluster }))
         case .saveClusterID: node.savedCluster = process.cluster

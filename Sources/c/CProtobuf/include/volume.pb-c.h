@@ -141,7 +141,11 @@ typedef enum _Martlet__Volume__VolumeAction {
    * Set the volumes aside as the copy.
    */
   MARTLET__VOLUME__VOLUME_ACTION__RETIRE = 6,
-  MARTLET__VOLUME__VOLUME_ACTION__DISCARD = 7
+  MARTLET__VOLUME__VOLUME_ACTION__DISCARD = 7,
+  /*
+   * Say whether the copy has data. If a later standby copy has replaced it, that takes its ID.
+   */
+  MARTLET__VOLUME__VOLUME_ACTION__FIND = 8
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(MARTLET__VOLUME__VOLUME_ACTION)
 } Martlet__Volume__VolumeAction;
 
@@ -195,10 +199,15 @@ struct  Martlet__Volume__VolumeProgress
    */
   uint64_t frozen_at;
   uint32_t pause_ms;
+  /*
+   * The names of the volumes that did not exist then.
+   */
+  size_t n_absent;
+  char **absent;
 };
 #define MARTLET__VOLUME__VOLUME_PROGRESS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_progress__descriptor) \
-    , 0, 0, 0, 0, 0 }
+    , 0, 0, 0, 0, 0, 0,NULL }
 
 
 /*
@@ -580,10 +589,15 @@ struct  Martlet__Volume__VolumeTask
    * For an archive that is unpacked: if the volume's owner owns none of its files, it gets them all.
    */
   protobuf_c_boolean adapts_owner;
+  /*
+   * For SEND_FROZEN, `absent` of the last standby copy.
+   */
+  size_t n_last_absent;
+  char **last_absent;
 };
 #define MARTLET__VOLUME__VOLUME_TASK__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task__descriptor) \
-    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
+    , (char *)protobuf_c_empty_string, MARTLET__VOLUME__VOLUME_ACTION__RECEIVE, NULL, 0, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0, 0,NULL }
 
 
 struct  Martlet__Volume__VolumeTasks
@@ -637,10 +651,14 @@ struct  Martlet__Volume__VolumeTaskReport
    */
   size_t n_fresh_starts;
   Martlet__Volume__VolumeFreshStart **fresh_starts;
+  /*
+   * FIND has found no data.
+   */
+  protobuf_c_boolean missing;
 };
 #define MARTLET__VOLUME__VOLUME_TASK_REPORT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__volume__volume_task_report__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0, 0, 0,NULL }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, 0, NULL, 0, 0, 0,NULL, 0 }
 
 
 struct  Martlet__Volume__VolumeTaskReports

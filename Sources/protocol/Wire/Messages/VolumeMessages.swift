@@ -184,6 +184,8 @@ public enum VolumeAction: RawRepresentable, Hashable, Sendable {
     /// Set the volumes aside as the copy.
     case retire
     case discard
+    /// Say whether the copy has data. If a later standby copy has replaced it, that takes its ID.
+    case find
     /// A number that this version has no name for.
     case unrecognized(Int32)
 
@@ -197,6 +199,7 @@ public enum VolumeAction: RawRepresentable, Hashable, Sendable {
         case 5: self = .uninstall
         case 6: self = .retire
         case 7: self = .discard
+        case 8: self = .find
         default: self = .unrecognized(rawValue)
         }
     }
@@ -211,6 +214,7 @@ public enum VolumeAction: RawRepresentable, Hashable, Sendable {
         case .uninstall: 5
         case .retire: 6
         case .discard: 7
+        case .find: 8
         case .unrecognized(let number): number
         }
     }
@@ -313,6 +317,8 @@ package struct VolumeProgress: WireMessage {
     /// When the units were frozen, in nanoseconds since 1970, and for how long.
     package var frozenAt: UInt64
     package var pauseMs: UInt32
+    /// The names of the volumes that did not exist then.
+    package var absent: [String]
 
     package init() { self.init(totalBytes: 0) }
 
@@ -321,13 +327,15 @@ package struct VolumeProgress: WireMessage {
         doneBytes: UInt64 = 0,
         networkBytes: UInt64 = 0,
         frozenAt: UInt64 = 0,
-        pauseMs: UInt32 = 0
+        pauseMs: UInt32 = 0,
+        absent: [String] = []
     ) {
         self.totalBytes = totalBytes
         self.doneBytes = doneBytes
         self.networkBytes = networkBytes
         self.frozenAt = frozenAt
         self.pauseMs = pauseMs
+        self.absent = absent
     }
 }
 
@@ -354,6 +362,7 @@ extension VolumeProgress: @unsafe Packed {
         networkBytes = unsafe raw.network_bytes
         frozenAt = unsafe raw.frozen_at
         pauseMs = unsafe raw.pause_ms
+        absent = unsafe Array(unpacking: raw.absent, raw.n_absent)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeProgress, _ arena: MessageArena) {
@@ -362,6 +371,8 @@ extension VolumeProgress: @unsafe Packed {
         unsafe raw.network_bytes = networkBytes
         unsafe raw.frozen_at = frozenAt
         unsafe raw.pause_ms = pauseMs
+        unsafe raw.n_absent = absent.count
+        unsafe raw.absent = arena.copy(absent)
     }
 }
 
@@ -1154,6 +1165,8 @@ package struct VolumeTask: WireMessage {
     /// For an archive that is unpacked: if the volume's owner owns none of its files, it gets them
     /// all.
     package var adaptsOwner: Bool
+    /// For SEND_FROZEN, `absent` of the last standby copy.
+    package var lastAbsent: [String]
 
     package init() { self.init(name: "") }
 
@@ -1178,7 +1191,8 @@ package struct VolumeTask: WireMessage {
         lastFrozenAt: UInt64 = 0,
         aside: UInt64 = 0,
         owner: String = "",
-        adaptsOwner: Bool = false
+        adaptsOwner: Bool = false,
+        lastAbsent: [String] = []
     ) {
         self.name = name
         self.action = action
@@ -1201,6 +1215,7 @@ package struct VolumeTask: WireMessage {
         self.aside = aside
         self.owner = owner
         self.adaptsOwner = adaptsOwner
+        self.lastAbsent = lastAbsent
     }
 }
 
@@ -1243,6 +1258,7 @@ extension VolumeTask: @unsafe Packed {
         aside = unsafe raw.aside
         owner = unsafe String(unpacking: raw.owner)
         adaptsOwner = unsafe raw.adapts_owner != 0
+        lastAbsent = unsafe Array(unpacking: raw.last_absent, raw.n_last_absent)
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTask, _ arena: MessageArena) {
@@ -1269,6 +1285,8 @@ extension VolumeTask: @unsafe Packed {
         unsafe raw.aside = aside
         unsafe raw.owner = arena.copy(owner)
         unsafe raw.adapts_owner = adaptsOwner ? 1 : 0
+        unsafe raw.n_last_absent = lastAbsent.count
+        unsafe raw.last_absent = arena.copy(lastAbsent)
     }
 }
 
@@ -1345,6 +1363,8 @@ package struct VolumeTaskReport: WireMessage {
     package var recreated: Bool
     /// The sending actions look for these after their last pass.
     package var freshStarts: [VolumeFreshStart]
+    /// FIND has found no data.
+    package var missing: Bool
 
     package init() { self.init(name: "") }
 
@@ -1356,7 +1376,8 @@ package struct VolumeTaskReport: WireMessage {
         progress: VolumeProgress? = nil,
         setAside: Bool = false,
         recreated: Bool = false,
-        freshStarts: [VolumeFreshStart] = []
+        freshStarts: [VolumeFreshStart] = [],
+        missing: Bool = false
     ) {
         self.name = name
         self.done = done
@@ -1366,6 +1387,7 @@ package struct VolumeTaskReport: WireMessage {
         self.setAside = setAside
         self.recreated = recreated
         self.freshStarts = freshStarts
+        self.missing = missing
     }
 }
 
@@ -1395,6 +1417,7 @@ extension VolumeTaskReport: @unsafe Packed {
         setAside = unsafe raw.set_aside != 0
         recreated = unsafe raw.recreated != 0
         freshStarts = unsafe Array(unpacking: raw.fresh_starts, raw.n_fresh_starts)
+        missing = unsafe raw.missing != 0
     }
 
     package func pack(into raw: inout Martlet__Volume__VolumeTaskReport, _ arena: MessageArena) {
@@ -1407,6 +1430,7 @@ extension VolumeTaskReport: @unsafe Packed {
         unsafe raw.recreated = recreated ? 1 : 0
         unsafe raw.n_fresh_starts = freshStarts.count
         unsafe raw.fresh_starts = arena.copy(freshStarts)
+        unsafe raw.missing = missing ? 1 : 0
     }
 }
 

@@ -33,8 +33,10 @@ extension Agent {
         guard assignment.target != .gone, !assignment.volumes.isEmpty || hasStamps(unit) else {
             return
         }
-        let named = reconciler.runtimeOptions(of: unit)?.volumes ?? []
-        volumeGate.ledger.accept(assignment.volumes, for: unit, using: named)
+        let options = reconciler.runtimeOptions(of: unit)
+        volumeGate.ledger.accept(
+            assignment.volumes, for: unit, using: options?.volumes ?? [],
+            latent: options?.latentVolumes ?? [])
         findVolumes()
     }
 

@@ -32,6 +32,13 @@ struct SimulatedDisk {
         for id in spares(task) where id != base { copies[id] = nil }
     }
 
+    mutating func find(_ task: VolumeTask) -> Bool {
+        guard let id = resolve(task.copy, task) else { return false }
+        let found = copies.removeValue(forKey: id)
+        copies[task.copy] = found
+        return found?.content != nil
+    }
+
     /// Returns whether there was data to set aside; nil if the copy is missing.
     mutating func install(_ task: VolumeTask) -> Bool? {
         guard let id = resolve(task.copy, task) else { return nil }

@@ -16,8 +16,6 @@ final class TransferTrial {
     private var generator: SeededGenerator
     /// The value of `Standby=`.
     private let standby: String
-    /// The `previous` copies of restored backups. They are listed as diverged, even if they were deleted since.
-    private var restoredCopies: [UInt64] = []
 
     init(_ plan: ClusterSimulation.Transfer, _ world: World, _ generator: SeededGenerator) {
         (self.plan, self.world, self.generator) = (plan, world, generator)
@@ -58,8 +56,6 @@ final class TransferTrial {
     }
 
     func didRestore() {
-        restoredCopies += world.store.view.volumeTransfers.copies.filter { $0.role == .previous }
-            .map(\.id)
         // With that bug, the restored records pass for those of the new store.
         for var record in world.store.volumeRecords where plan.bug == .trustedBackup {
             record.cluster = world.store.clusterID
@@ -188,7 +184,6 @@ final class TransferTrial {
         }
         let copies = view.volumeTransfers.copies.filter {
             world.node($0.machine).membership == .member
-                && !($0.role == .diverged && restoredCopies.contains($0.id))
         }
         for copy in copies
         where ![.standby, .diverged].contains(copy.role)

@@ -12,6 +12,7 @@ final class VolumeHost {
     private let reports: SimulatedOwnRecords
     private let alarm: Alarm
     private var worker = VolumeWorker()
+    private var hasStarted = false
 
     private var node: Node { process.node }
     private var world: World { process.world }
@@ -19,6 +20,11 @@ final class VolumeHost {
     init(_ process: Process) {
         (self.process, reports) = (process, SimulatedOwnRecords(process))
         alarm = Alarm(process)
+    }
+
+    /// The cluster has admitted the machine.
+    func start() {
+        guard !exchange(&hasStarted, with: true) else { return }
         reports.begin()
         // This withdraws the notice of a reboot.
         reports.write(SystemKeys.volumeReports + node.name.utf8)
@@ -75,6 +81,7 @@ final class VolumeHost {
         case .uninstall: node.disk.uninstall(task)
         case .retire: node.disk.retire(task)
         case .discard: node.disk.discard(task)
+        case .find: report.missing = !node.disk.find(task)
         case .unrecognized: break
         }
         report.done = report.failure.isEmpty
