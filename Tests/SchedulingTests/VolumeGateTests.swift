@@ -43,6 +43,16 @@ struct VolumeGateTests {
         #expect(harness.takeJobs() == ["start db.service"])
     }
 
+    @Test mutating func aBackupWithoutGenerationsDoesNotStartTheUnitEmpty() {
+        harness.volumes = []
+        harness.set("db.service", "failed")
+        harness.send(.ledger(.cluster(2)))
+        grant(nil, in: 1)
+        expectWait(for: "known to be the newest")
+        grant(6, in: 2)
+        #expect(harness.takeJobs() == ["start db.service"])
+    }
+
     @Test mutating func aBootWithoutTheStoreWaitsUntilTheVolumeIsBack() {
         harness.volumes = []
         harness.reboot(registers: false)

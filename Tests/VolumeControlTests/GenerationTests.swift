@@ -131,6 +131,32 @@ struct GenerationTests {
         #expect(record.doubt.contains("abandon db --use MACHINE") == best.isEmpty)
     }
 
+    @Test func aPromotionDoesNotPassOverTheCopyThatAMoveHasInstalled() throws {
+        bench.apply(.machine("m1", nil))
+        report("m3", .arrived)
+        var machine = bench.view.machines["m3"]
+        machine?.ledger?.stamps[0].copy = bench.time
+        bench.apply(.machine("m3", machine))
+        bench.run()
+        bench.submit(try bench.request.promote(from: nil).0)
+        bench.run()
+        #expect(bench.home == "m1" && record.bestMachine == "m3")
+        #expect(
+            bench.view.volumeTransfers.operations.contains {
+                $0.reason.contains("'m3' has a newer copy")
+            })
+        try abandon(use: "m3")
+        #expect(bench.home == "m3" && record.doubt == "")
+    }
+
+    @Test func aRecordWithoutAGenerationIsNotAdoptedWhereItsVolumeHasLeft() {
+        setRecord(generation: 0, in: 0)
+        report("m1", .departed, to: "m2", exists: false)
+        bench.apply(.machine("m2", nil))
+        bench.run()
+        #expect(record.doubt.contains("it has moved from 'm1' to 'm2'"))
+    }
+
     @Test func aVolumeThatMovedWithoutItsUnitIsFollowed() {
         report("m1", .departed, 5, to: "m2", exists: false)
         report("m2", .departed, to: "m3", exists: false)

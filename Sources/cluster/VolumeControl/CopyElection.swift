@@ -174,10 +174,23 @@ struct CopyElection {
         return Set(names).subtracting(["", winner.machine]).sorted()
     }
 
+    /// The machine on which the store before the restore has installed a copy that is newer than all
+    /// that are recorded. No unit has written to it.
+    var arrival: String? {
+        let recorded = draft.transfers.copies(of: records[0].data).map(\.id) + records.map(\.copy)
+        return stamps.filter { name, stamp in
+            name != home && stamp.tenure == .arrived && draft.isOutdated(stamp) && !isTaken(name)
+                && recorded.allSatisfy { $0 <= stamp.copy }
+        }.max { $0.stamp.copy < $1.stamp.copy }?.machine
+    }
+
     /// The report that is missing before the recorded copy is known to be the newest.
     var silence: Doubt? {
         guard machines.has(home, id: records[0].machineID), hasReported(home) else {
-            return Doubt(reason: "'\(home)' has not reported its copy")
+            let reason = "'\(home)' has not reported its copy"
+            return Doubt(
+                reason: reason + (arrival.map { ", and '\($0)' was to take over from it" } ?? ""),
+                best: arrival ?? "")
         }
         let followers = followers(of: Candidate(machine: home, generation: generation))
         let outdated = machines.keys.filter { machines[$0]?.ledger != nil }.sorted()
@@ -203,6 +216,15 @@ struct CopyElection {
         let time = modified(on: name)
         return "the copy on '\(name)'"
             + (time == 0 ? "" : " (changed at \(UTC.text(seconds: time)) or later)")
+    }
+}
+
+extension Draft {
+    /// One for each volume of the group.
+    func elections(of group: VolumeGroup) -> [CopyElection] {
+        Set(group.records.compactMap(\.volume)).sorted().map { volume in
+            CopyElection(records: group.records.filter { $0.volume == volume }, draft: self)
+        }
     }
 }
 

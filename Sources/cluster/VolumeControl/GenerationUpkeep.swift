@@ -30,9 +30,7 @@ struct GenerationUpkeep {
         abandoned.forEach(adoptAbandoned)
         let marked = abandoned.filter { !$0.doubt.isEmpty }
         for group in draft.groups where draft.hasRoom && !isChangingHands(group) {
-            let elections = Set(group.records.compactMap(\.volume)).sorted().map { volume in
-                CopyElection(records: group.records.filter { $0.volume == volume }, draft: draft)
-            }
+            let elections = draft.elections(of: group)
             let replaced = ReplacedCopies(group: group, elections: elections, draft: draft)
             elections.forEach(review)
             if draft.isInDoubt(group) {
@@ -100,7 +98,9 @@ struct GenerationUpkeep {
 
     /// The record of an earlier release does not say whether it was restored, but the stamps do.
     private func adopt(_ election: CopyElection) {
-        let known = election.stamps.map(\.stamp).filter { $0.generation != 0 && $0.exists }
+        let known = election.stamps.map(\.stamp).filter {
+            $0.generation != 0 && $0.exists || $0.tenure == .departed
+        }
         let isRestored = !known.isEmpty && known.allSatisfy { $0.cluster != cluster }
         guard !isRestored else { return judge(election) }
         guard hasWaited, draft.view.machines[election.home]?.ledger?.cluster == cluster else {

@@ -83,6 +83,12 @@ struct OperationSteps {
         if operation.kind == .promote, promoted(by: operation) == nil {
             return "the copy on '\(operation.target)' has been replaced or deleted"
         }
+        if operation.kind == .promote, operation.needsLostSource, draft.isInDoubt(group),
+            let newer = draft.elections(of: group).lazy.compactMap(\.arrival).first
+        {
+            return
+                "the store was restored, and '\(newer)' has a newer copy in place. See 'martlet health'"
+        }
         if operation.sends, !draft.isInDoubt(group), let reason = group.copyObstacle(machines) {
             return reason
         }
