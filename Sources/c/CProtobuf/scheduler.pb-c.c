@@ -1872,7 +1872,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[26] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[27] =
 {
   {
     "id",
@@ -2186,6 +2186,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "divides_writes",
+    102,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, divides_writes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -2194,6 +2206,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   21,   /* field[21] = confines_units */
   15,   /* field[15] = copies_volumes */
   4,   /* field[4] = cpu */
+  26,   /* field[26] = divides_writes */
   12,   /* field[12] = has_network */
   10,   /* field[10] = health */
   0,   /* field[0] = id */
@@ -2225,7 +2238,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 50, 22 },
   { 60, 24 },
   { 101, 25 },
-  { 0, 26 }
+  { 0, 27 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -2235,7 +2248,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  26,
+  27,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   8,  martlet__scheduler__machine_record__number_ranges,

@@ -251,7 +251,7 @@ final class SimulatedSystemd {
     private func exit(_ container: Container, as name: String, fails: Bool) {
         units[name]!.change = 0
         node.host?.remove(name)
-        if !fails { world.application?.starts.didEnd(container.build, on: node) }
+        if !fails { world.application?.starts.didEnd(container.build, as: name, on: node) }
         if container.restarts(afterFailure: fails) {
             set(name, "activating", "auto-restart")
             later(name, .milliseconds(100)) { [self] in

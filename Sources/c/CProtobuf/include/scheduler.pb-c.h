@@ -449,10 +449,14 @@ struct  Martlet__Scheduler__MachineRecord
    * It carries out a ConfinementChange when it leads.
    */
   protobuf_c_boolean rolls_out_confinement;
+  /*
+   * When it leads, it divides a deployment into transactions that the store takes.
+   */
+  protobuf_c_boolean divides_writes;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, 0, 0 }
 
 
 /*

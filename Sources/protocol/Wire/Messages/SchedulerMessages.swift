@@ -716,6 +716,8 @@ package struct MachineRecord: WireMessage {
     package var logsRequests: Bool
     /// It carries out a ConfinementChange when it leads.
     package var rollsOutConfinement: Bool
+    /// When it leads, it divides a deployment into transactions that the store takes.
+    package var dividesWrites: Bool
 
     package init() { self.init(id: "") }
 
@@ -745,7 +747,8 @@ package struct MachineRecord: WireMessage {
         takesSecretVariables: Bool = false,
         takesProjectCalls: Bool = false,
         logsRequests: Bool = false,
-        rollsOutConfinement: Bool = false
+        rollsOutConfinement: Bool = false,
+        dividesWrites: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -773,6 +776,7 @@ package struct MachineRecord: WireMessage {
         self.takesProjectCalls = takesProjectCalls
         self.logsRequests = logsRequests
         self.rollsOutConfinement = rollsOutConfinement
+        self.dividesWrites = dividesWrites
     }
 }
 
@@ -820,6 +824,7 @@ extension MachineRecord: @unsafe Packed {
         takesProjectCalls = unsafe raw.takes_project_calls != 0
         logsRequests = unsafe raw.logs_requests != 0
         rollsOutConfinement = unsafe raw.rolls_out_confinement != 0
+        dividesWrites = unsafe raw.divides_writes != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -850,6 +855,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.takes_project_calls = takesProjectCalls ? 1 : 0
         unsafe raw.logs_requests = logsRequests ? 1 : 0
         unsafe raw.rolls_out_confinement = rollsOutConfinement ? 1 : 0
+        unsafe raw.divides_writes = dividesWrites ? 1 : 0
     }
 }
 

@@ -32,6 +32,7 @@ final class ApplicationHost {
     init(_ node: Node, _ trial: ApplicationTrial) {
         (self.node, self.trial) = (node, trial)
         (node.record.runsRollouts, node.record.runsProjects) = (true, true)
+        node.record.dividesWrites = true
         (node.record.hasNetwork, node.record.keepsImages) = (true, true)
         node.record.takesContainerCalls = true
     }
@@ -124,7 +125,7 @@ final class ApplicationHost {
         if role == .db { world.database.open(on: node) }
         publish(copies[copies.count - 1], isRunning: true)
         if role == .seed, trial.bug == .forgottenEnds {
-            trial.starts.didEnd(build, on: node)
+            trial.starts.didEnd(build, as: unit, on: node)
             return nil
         }
         switch defect {

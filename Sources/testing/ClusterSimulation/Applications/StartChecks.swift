@@ -8,6 +8,7 @@ import Wire
 final class StartChecks {
     private struct Ending {
         let build: Build
+        let unit: String
         let machine: String
         let time: Moment
         /// The store's count of changes when the cluster had had the time to record it.
@@ -57,6 +58,11 @@ final class StartChecks {
         }
         for index in stranded.indices where !stranded[index].host.isInTouch {
             stranded[index].lastOutOfTouch = world.now
+        }
+        // The cluster has taken the unit from a lost machine before that could report its end.
+        endings.removeAll {
+            $0.recorded == nil && isStranded($0.unit, on: trial.host($0.machine))
+                && !isAssigned($0.unit, to: trial.host($0.machine))
         }
         stranded.removeAll { min(world.now.since($0.lastOutOfTouch), trial.calm) > Limits.reaction }
         for index in endings.indices
@@ -116,9 +122,9 @@ final class StartChecks {
 
     func allowRerun(of build: Build) { reruns.append(build) }
 
-    func didEnd(_ build: Build, on node: Node) {
+    func didEnd(_ build: Build, as unit: String, on node: Node) {
         world.count(\.endings)
-        endings.append(Ending(build: build, machine: node.name, time: world.now))
+        endings.append(Ending(build: build, unit: unit, machine: node.name, time: world.now))
     }
 
     func didPowerOff(_ node: Node) {

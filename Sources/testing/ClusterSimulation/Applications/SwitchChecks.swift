@@ -24,6 +24,8 @@ struct SwitchChecks {
                 isCalm = isCalm && switches.contains(move.id)
                 continue
             }
+            // The rollout turns back or halts for it in its next step.
+            if move.plannedSwitch?.goesBack == true { isCalm = false }
             if switches.insert(move.id).inserted { trial.world.count(\.switches) }
         }
         isCalm = isCalm && !isDisturbed(active, standby, trial)

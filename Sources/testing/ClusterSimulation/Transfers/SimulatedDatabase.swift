@@ -103,9 +103,11 @@ final class SimulatedDatabase {
         if let content = node.disk.current { chosen.append(content) }
     }
 
-    /// The machines that have the last write in place, if `content` lacks it.
+    /// The machines that have the last write in place, if `content` lacks it. Once a promotion has
+    /// replaced that write, no unit may start on it either.
     private func newer(than content: Int?) -> [Node] {
-        world.nodes.filter { content != history.latest && $0.disk.current == history.latest }
+        guard replacedIn != world.store.cluster else { return [] }
+        return world.nodes.filter { content != history.latest && $0.disk.current == history.latest }
     }
 
     func checkIsNewest(_ content: Int?, chosenBy order: String) {
