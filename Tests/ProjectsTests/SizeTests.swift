@@ -224,6 +224,14 @@ extension TestCluster {
         #expect(error?.message.contains("martlet rollout follow") == true)
     }
 
+    @Test mutating func aLeaderOfTheLastReleaseGetsNoDeploymentThatItCannotPerform() throws {
+        cluster.put(SystemKeys.machines + "old".utf8, MachineRecord(runsProjects: true).encoded)
+        let mixed = cluster
+        let error = #expect(throws: PlanRefusal.self) { try mixed.plan(.secrets, 1, count: 1) }
+        #expect(error?.message.contains("machine 'old' runs an earlier release") == true)
+        #expect(try !mixed.plan(.services, 1, count: 1).writes.isEmpty)
+    }
+
     @Test mutating func whatTheLeaderWouldNotReadIsRefused() throws {
         let volumes = (0..<8_000).map { "shop_\($0)" + String(repeating: "x", count: 100) }
         let start = DeploymentStart(keys: ProjectKeys(project: "shop"), view: cluster.view)

@@ -32,7 +32,9 @@ struct TestCluster {
     private var stopping: [String: UInt64] = [:]
 
     init() {
-        put(SystemKeys.machines + Array("m1".utf8), MachineRecord(runsProjects: true).encoded)
+        put(
+            SystemKeys.machines + Array("m1".utf8),
+            MachineRecord(runsProjects: true, dividesWrites: true).encoded)
     }
 
     var record: ProjectRecord? { view.projects["shop"] }

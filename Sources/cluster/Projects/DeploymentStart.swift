@@ -32,7 +32,16 @@ struct DeploymentStart {
         own.interimValue = interim(before: record).encoded
         let changes = stale.map(Operation.delete) + new
         let writes = secrets + changes.map { GuardedWrite(key: $0.key, operation: $0) } + [own]
-        guard !previous.isActive || GuardedWrite.transactions(writes).count == 1 else {
+        let isDivided = GuardedWrite.transactions(writes).count > 1
+        if isDivided || record.secrets.count > Limits.earlierSecrets,
+            let old = view.machines.filter({ !$1.dividesWrites }).keys.min()
+        {
+            throw .failed(
+                "cannot deploy '\(keys.project)': machine '\(old)' runs an earlier release, which "
+                    + "cannot deploy more than 1.4 MB of units and secrets at once, or keep more than "
+                    + "\(Limits.earlierSecrets) secrets. Update it first")
+        }
+        guard !previous.isActive || !isDivided else {
             throw .failed(
                 "cannot replace the deployment of '\(keys.project)' that is under way: the units "
                     + "that differ and the new secrets are larger than 1.4 MB together. Wait for its "

@@ -50,4 +50,6 @@ enum Limits {
     static let (backupWait, backupRequest): (UInt64, UInt64) = (4 * 3_600, 86_400)
     /// Seconds for which a complete backup serves an update that something else holds up.
     static let backupAge: UInt64 = 900
+    /// The secrets of a project that a leader without `dividesWrites` keeps track of.
+    static let earlierSecrets = 2_048
 }
