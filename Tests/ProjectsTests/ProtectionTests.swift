@@ -12,7 +12,7 @@ import Wire
 private struct Shop {
     var cluster = TestCluster()
     /// The variables that come from `.env`.
-    private let outside: Set<String> = ["KEY", "OLD", "EDITION"]
+    var outside: Set<String> = ["KEY", "OLD", "EDITION"]
 
     init() {
         let machine = MachineRecord(runsProjects: true, takesSecretVariables: true)
@@ -107,6 +107,25 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         #expect(shop.cluster.record?.phase == .deployed)
         let losses = try shop.up(["db": data + new])
         #expect(losses.map { $0.contains(loss ?? "") } == (loss == nil ? [] : [true]), "\(losses)")
+    }
+
+    @Test mutating func aReplacedValueIsKnownAfterItsServiceHasGone() throws {
+        for key in 1...2 { try shop.up(["web": "Label=1", "worker": "Environment=KEY=\(key)"]) }
+        try shop.up(["web": "Label=1"])
+        #expect(try shop.plan(["web": "Label=1", "worker": "Environment=KEY=2"]).losses == [])
+        #expect(
+            try shop.plan(["web": "Label=1", "worker": "Environment=KEY=1"]).losses == [
+                "returns the variable 'KEY' of 'worker' to an earlier value"
+            ])
+    }
+
+    @Test mutating func aCheckoutWithoutItsVariablesWouldDeployTheirDefaults() throws {
+        try shop.up(["web": "Environment=KEY=rotated;Environment=OLD=1"])
+        shop.outside = []
+        #expect(
+            try shop.plan(["web": "Environment=KEY=default"]).losses == [
+                "replaces the secret value of 'KEY' in 'web' with a plain one"
+            ])
     }
 
     @Test mutating func aPolicyBelongsToTheVolumeAndNotToAService() throws {
@@ -321,7 +340,7 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         try shop.up(["web": "Label=1;" + plain], token: "1")
         try shop.up(["web": "Label=2;" + guarded], token: "2")
         let rollback = try shop.rollBack()
-        #expect(rollback.warnings == [] && rollback.refusal == nil)
+        #expect(rollback.warnings == [])
         #expect(rollback.plan.entries.map(\.details) == [["Label"]])
         #expect(
             rollback.notes.contains(
@@ -330,7 +349,7 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         #expect(
             shop.values("Label", of: "web") == ["1"] && shop.variables(of: "web") == ["KEY": "2"])
         #expect(try shop.plan(["web": "Label=1;" + guarded], token: "2").writes.isEmpty)
-        #expect(try shop.rollback(to: 1).refusal == nil && shop.rollback(to: 1).writes.isEmpty)
+        #expect(try shop.rollback(to: 1).writes.isEmpty)
     }
 
     @Test mutating func aServiceThatDiffersOnlyInThatDoesNotRestart() throws {
@@ -341,7 +360,9 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
 
     @Test mutating func itIsRefusedIfNothingElseDiffers() throws {
         for key in 1...2 { try shop.up(["web": "Environment=KEY=\(key)"]) }
-        #expect(try shop.rollback().refusal?.contains("only in the variable 'KEY'") == true)
+        let deployed = shop
+        let refusal = #expect(throws: PlanRefusal.self) { _ = try deployed.rollback() }
+        #expect(String(describing: refusal).contains("it differs only in the variable"))
     }
 
     @Test mutating func aVolumeKeepsThePolicyOfAServiceThatGoes() throws {

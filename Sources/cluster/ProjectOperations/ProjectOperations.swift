@@ -134,7 +134,6 @@ package struct ProjectOperations {
             planRollback(
                 to: version,
                 then: onSuccess(else: planned) { rollback throws(RequestError) in
-                    if let refusal = rollback.refusal { throw .failed(refusal) }
                     if let new = rollback.warnings.first(where: { !accepted.contains($0) }) {
                         throw .failed("nothing was changed, because this was not confirmed: \(new)")
                     }

@@ -15,7 +15,23 @@ extension DeploymentPlan {
             + DomainAccess(old).losses(to: DomainAccess(new))
             + replacedSecrets.returning(
                 uses(new), after: uses(old), others: digestsOfHistory(old, new)
-            ).returnPhrases
+            ).returnPhrases + DeploymentPlan.plainValues(in: new, after: old)
+    }
+
+    /// A checkout without the `.env` has a variable's default, which may be the key that was replaced.
+    private static func plainValues(in new: [ServiceUnit], after old: [ServiceUnit]) -> [String] {
+        let secret = Dictionary(old.map { ($0.service, $0.file.secretVariables) }) { first, _ in
+            first
+        }
+        return new.compactMap { unit in
+            let before = (secret[unit.service] ?? []).map(\.name)
+            let lost = Set(before).subtracting(unit.file.secretVariables.map(\.name))
+            guard !lost.isEmpty else { return nil }
+            let names = lost.intersection(PlainVariables(unit.text).values.keys).sorted()
+            return names.isEmpty
+                ? nil
+                : "replaces the secret value of \(names.map { "'\($0)'" }.abridged) in '\(unit.service)' with a plain one"
+        }
     }
 
     /// The same for the new restrictions and secrets that go again if the deployment fails. They may be

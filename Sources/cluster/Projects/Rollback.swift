@@ -17,8 +17,6 @@ package struct Rollback {
     private let droppedPulls: [String]
     /// What stays as it is now, although the target had it otherwise.
     private let kept: [String]
-    /// Why it would do nothing, although the project does not run what the target ran.
-    package private(set) var refusal: String?
     /// What takes the operator's confirmation.
     package private(set) var warnings: [String] = []
     package private(set) var writes: [GuardedWrite] = []
@@ -117,9 +115,9 @@ package struct Rollback {
         if plan.changedServices.isEmpty, !plan.previous.isActive, !kept.isEmpty,
             history.current?.origin?.target != target.version
         {
-            refusal =
+            throw .failed(
                 "\(failure(project)): it differs only in \(kept.abridged), which a rollback keeps. "
-                + "Change that in the project's files, and run 'martlet compose up'"
+                    + "Change that in the project's files, and run 'martlet compose up'")
         }
         guard !plan.writes.isEmpty else { return }
         writes = plan.writes + [GuardedWrite(key: units.key, revision: units.modRevision)]

@@ -59,7 +59,8 @@ struct ReplacedSecrets: Equatable {
         let (now, places) = (Set(present.map(\.entry)), Set(present.map(\.place)))
         let (titles, inUse) = (Set(present.map(\.title)), Set(present.map(\.digest)))
         return wanted.filter { use in
-            guard !now.contains(use.entry), titles.contains(use.title) else { return false }
+            guard !now.contains(use.entry) else { return false }
+            guard titles.contains(use.title) else { return known.contains(use.entry) }
             return inUse.contains(use.digest)
                 ? places.contains(use.place) && known.contains(use.entry)
                 : replaced.contains(use.digest)
