@@ -100,12 +100,12 @@ struct DomainTests {
 
     private func conflicts(
         _ name: String, _ new: DesiredUnitRecord, stored: [String: DesiredUnitRecord],
-        hasSelector: Bool = false
+        hasSelector: Bool = false, isDeployment: Bool = false
     ) throws -> (warnings: [String], refusal: String?) {
         let all = stored.mapValues { StoredUnitSpec(KeyValue(value: $0.encoded)) }
         let change = UnitChange(name: try UnitName(name), old: all[name], new: new)
         return UnitChange.domainConflicts(
-            in: [change], stored: { all }, hasSelector: { hasSelector })
+            in: [change], isDeployment: isDeployment, stored: { all }, hasSelector: { hasSelector })
     }
 
     @Test func aSubmissionCannotTakeAnotherNamespacesDomain() throws {
@@ -136,5 +136,21 @@ struct DomainTests {
         #expect(try conflicts("web.service", site, stored: ["proxy.service": proxy]).refusal != nil)
         let spared = try conflicts("proxy.service", proxy, stored: stored, hasSelector: true)
         #expect(spared.refusal == nil && spared.warnings.count == 1)
+    }
+
+    @Test func aDeploymentCannotPublishThePortThatItTakesFromTheIngress() throws {
+        let image = "[Container]\nImage=mosquitto\n"
+        let served = DesiredUnitRecord(text: image + "[X-Service]\nPort=1883\nIngressPort=1883\n")
+        let published = DesiredUnitRecord(text: image + "PublishPort=1883:1883\n")
+        let refusal = { (old: DesiredUnitRecord, new: DesiredUnitRecord) in
+            try conflicts(
+                "a:mqtt.service", new, stored: ["a:mqtt.service": old], isDeployment: true
+            )
+            .refusal
+        }
+        #expect(
+            try refusal(served, published)?.contains("until this deployment is complete") == true)
+        #expect(try refusal(DesiredUnitRecord(text: image), published) == nil)
+        #expect(try refusal(published, served) == nil)
     }
 }

@@ -25,15 +25,18 @@ extension CommandContext {
         in changes: [UnitChange], of services: [ProjectService] = [], isQuiet: Bool = false
     ) throws(CommandError) {
         try ProjectConfinement.check(changes, self)
-        let taken = UnitChange.publicPortRefusal(in: changes, services: services) { kinds in
-            (try? self.read(ClusterReader([], optional: kinds)).view) ?? ClusterView()
+        let taken = try UnitChange.publicPortRefusal(in: changes, services: services) {
+            kinds throws(CommandError) in
+            try read(ClusterReader([], optional: kinds), "read the public ports").view
         }
         if let taken { throw .failed(taken.printable) }
         let stored = {
             (try? self.storedUnits(ofAllNamespaces: true)) ?? (try? self.storedUnits()) ?? [:]
         }
         let ports = UnitChange.portConflicts(in: changes, stored: stored)
-        let domains = UnitChange.domainConflicts(in: changes, stored: stored) {
+        let domains = UnitChange.domainConflicts(
+            in: changes, isDeployment: !services.isEmpty, stored: stored
+        ) {
             let pair = try? readKey(SystemKeys.ingressSettings, "read the ingress")
             return IngressSettings(stored: pair?.value)?.selector.isEmpty == false
         }

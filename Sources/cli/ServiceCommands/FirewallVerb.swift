@@ -17,7 +17,8 @@ package struct FirewallVerb: Verb {
             more: """
                 All other ports are closed, except to the cluster's own machines and containers. To \
                 open one, add Public= to a unit's [X-Martlet] section, or list it in \
-                'martlet.firewall.open' of the cloud-config.
+                'martlet.firewall.open' of the cloud-config. The ingress applies a domain's or a \
+                port's 'allow' itself, behind the firewall; see 'martlet ingress list'.
                 """)
     }
 

@@ -9,15 +9,16 @@ extension UnitChange {
     /// Refuses a public port of another namespace. `services` are those of the changes' deployment.
     ///
     /// `read` returns a view with these kinds, and is called only if a change has such a port.
-    package static func publicPortRefusal(
-        in changes: [UnitChange], services: [ProjectService], read: ([RecordKind]) -> ClusterView
-    ) -> String? {
+    package static func publicPortRefusal<Failure>(
+        in changes: [UnitChange], services: [ProjectService],
+        read: ([RecordKind]) throws(Failure) -> ClusterView
+    ) throws(Failure) -> String? {
         let changes = changes.filter { !$0.isNoOp }
         let ports = changes.flatMap { change in
             change.new.map { PublicPort.all(of: change.name.description, $0) } ?? []
         }
         guard !ports.isEmpty else { return nil }
-        return PortOwners(read(PortOwners.kinds))
+        return try PortOwners(read(PortOwners.kinds))
             .refusal(of: ports, changed: Set(changes.map(\.name.description)), services: services)
     }
 
@@ -26,7 +27,8 @@ extension UnitChange {
     /// `stored` is called only if a new or changed file has a domain or a host port.
     /// `hasSelector` says whether only some machines are ingress machines, and is called only for a port.
     package static func domainConflicts(
-        in changes: [UnitChange], stored: () -> [String: StoredUnitSpec], hasSelector: () -> Bool
+        in changes: [UnitChange], isDeployment: Bool, stored: () -> [String: StoredUnitSpec],
+        hasSelector: () -> Bool
     ) -> (warnings: [String], refusal: String?) {
         let changes = changes.filter { $0.new?.text != $0.old?.spec.text }
         let new = IngressUse(changes.compactMap { one in one.new.map { (one.name, $0) } })
@@ -42,7 +44,17 @@ extension UnitChange {
         guard
             let conflict = new.conflict(with: new) ?? new.conflict(with: others)
                 ?? others.conflict(with: new)
-        else { return ([], nil) }
+        else {
+            // The ingress keeps the earlier ports for a rollback, so the new container could not start.
+            guard isDeployment, let held = old.conflict(with: new), !hasSelector() else {
+                return ([], nil)
+            }
+            return (
+                [],
+                "\(held) until this deployment is complete. Deploy without either first, and then "
+                    + "with the host port"
+            )
+        }
         guard !hasSelector() else {
             return (["\(conflict); keep it off the ingress machines"], nil)
         }
