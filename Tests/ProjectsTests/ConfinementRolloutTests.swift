@@ -32,7 +32,7 @@ import Wire
     }
 
     private mutating func step() {
-        for request in ConfinementRollout.steps(cluster.view, at: cluster.now) {
+        for (_, request) in ConfinementRollout.steps(cluster.view, at: cluster.now) {
             cluster.transact(request)
         }
         cluster.run(seconds: 1)

@@ -71,7 +71,9 @@ package struct ConfinementRollout {
     // MARK: The leader
 
     /// The next write for each project whose confinement is changing. `time` counts from 1970.
-    package static func steps(_ view: ClusterView, at time: Instant) -> [TxnRequest] {
+    package static func steps(_ view: ClusterView, at time: Instant) -> [(
+        project: String, transaction: TxnRequest
+    )] {
         let changing = view.confinements.filter {
             $1.change != nil && view.projects[$0]?.isActive != true
         }
@@ -81,7 +83,7 @@ package struct ConfinementRollout {
             step.compare.append(
                 Compare(
                     target: .value, key: Confinement.key(of: project), value: confinement.encoded))
-            return step
+            return (project, step)
         }
     }
 

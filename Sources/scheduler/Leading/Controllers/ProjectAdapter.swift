@@ -44,7 +44,9 @@ struct ProjectAdapter: LeaderController {
             }.map { Write(transaction: $0, project: refusal.project) }
         }
         let steps = (held + new).compactMap { write($0, &pass) }
-        let confining = ConfinementRollout.steps(view, at: pass.wall).map { Write(transaction: $0) }
+        let confining = ConfinementRollout.steps(view, at: pass.wall).map {
+            Write(transaction: $0.transaction, project: $0.project)
+        }
         return steps + reports + confining + upkeep(isBusy: isBusy, &pass)
     }
 
