@@ -10,6 +10,9 @@ extension ProjectRecord {
     private static let largest: UInt64 = 1 << 62
     private static let latestSecond: UInt64 = 1 << 32
 
+    /// Whether a deployment or its rollback is under way.
+    package var isChangingUnits: Bool { phase == .deploying || phase == .rollingBack }
+
     /// The record without what leads out of the project's namespace, or beyond the range of a number.
     /// Its deployer may write any bytes, and the leader reads the units and logs that it names.
     func bounded(to project: String) -> ProjectRecord {

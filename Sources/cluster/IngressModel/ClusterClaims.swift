@@ -34,7 +34,7 @@ struct ClusterClaims: Sendable {
             return (unit, [desired, previous])
         }
         stored = claims(of: files, as: "stored", earlier).filter(isPermitted)
-        let changing = view.projects.filter { [.deploying, .rollingBack].contains($1.phase) }
+        let changing = view.projects.filter { $1.isChangingUnits }
         let before = changing.flatMap { view.files(ofProject: $0.key, \.before) }
         let wanted = changing.filter { $1.phase == .deploying && $1.hasWrittenUnits }
             .flatMap { view.files(ofProject: $0.key, \.wanted) }

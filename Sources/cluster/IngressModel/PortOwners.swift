@@ -32,7 +32,7 @@ package struct PortOwners {
             return (unit: unit, versions: [desired, previous])
         }
         for (project, record) in view.projects
-        where [.deploying, .rollingBack].contains(record.phase) {
+        where record.isChangingUnits {
             files += view.files(ofProject: project, \.before)
             guard record.phase == .deploying, record.hasWrittenUnits else { continue }
             files += view.files(ofProject: project, \.wanted)

@@ -59,7 +59,7 @@ package struct ConfinementPlan {
 
     /// A confinement changes only between deployments.
     package static func requireRest(of project: String, _ view: ClusterView) throws(PlanRefusal) {
-        guard ![.deploying, .rollingBack].contains(view.projects[project]?.phase),
+        guard view.projects[project]?.isChangingUnits != true,
             view.confinements[project]?.change == nil
         else {
             throw .failed("project '\(project)' is being deployed. Try again when that has ended")

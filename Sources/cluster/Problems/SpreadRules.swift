@@ -26,7 +26,7 @@ struct SpreadRules {
     private func isChanging(_ template: String) -> Bool {
         let project = UnitName(exactly: template)?.namespace.flatMap { view.projects[String($0)] }
         return view.rollingUpdates[template]?.phase == .spreading
-            || [.deploying, .rollingBack].contains(project?.phase)
+            || project?.isChangingUnits == true
     }
 
     /// Placement takes long to build, and has no move for any template but these.

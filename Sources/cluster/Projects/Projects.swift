@@ -76,7 +76,7 @@ struct ProjectKeys {
 
 extension ProjectRecord {
     /// Whether the controller has work to do.
-    package var isActive: Bool { [.deploying, .rollingBack, .removing].contains(phase) }
+    package var isActive: Bool { isChangingUnits || phase == .removing }
 
     /// The record with which the next change begins. It has nothing of this one's outcome.
     func successor(_ phase: ProjectPhase, _ services: [ProjectService], id: UInt64, at now: Instant)

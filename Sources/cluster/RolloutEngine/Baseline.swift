@@ -37,7 +37,7 @@ extension RolloutController {
         guard let unit = problem.unit,
             let project = UnitName(exactly: unit)?.namespace.map(String.init)
         else { return nil }
-        return [.deploying, .rollingBack].contains(cluster.projects[project]?.phase) ? project : nil
+        return cluster.projects[project]?.isChangingUnits == true ? project : nil
     }
 
     /// A crash loop stays listed for a moment after its repair.

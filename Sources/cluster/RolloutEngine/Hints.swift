@@ -9,7 +9,7 @@ extension ClusterView {
         var hints = RolloutHints()
         hints.holdsReplicas = RolloutKind.allCases.compactMap(active).contains(where: \.isAtWork)
         hints.deployments = Set(
-            projects.filter { [.deploying, .rollingBack].contains($0.value.phase) }.keys)
+            projects.filter { $1.isChangingUnits }.keys)
         for rollout in RolloutKind.allCases.compactMap(active) where !rollout.isPlanning {
             for trial in rollout.trials where rollout.phase != .halted {
                 hints.trials[trial.unit] = trial.machine
