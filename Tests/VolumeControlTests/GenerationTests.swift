@@ -157,6 +157,24 @@ struct GenerationTests {
         #expect(record.doubt.contains("it has moved from 'm1' to 'm2'"))
     }
 
+    @Test func aCopyWhoseDepartureWasInterruptedIsSetAside() throws {
+        report("m3", .departed, 4, to: "m1")
+        bench.run()
+        try abandon(use: "m1")
+        #expect(bench.copies.contains("diverged m3"))
+    }
+
+    @Test func aVolumeOfAnEarlierReleaseGetsItsGenerationBeforeItMoves() throws {
+        setRecord(generation: 0, in: 0)
+        report("m1", .unstamped)
+        bench.changeLeader()
+        bench.submit(try bench.request.move(to: "m3"))
+        bench.run(10)
+        #expect(bench.last?.reason.contains("has yet to get its generation") == true)
+        bench.run(60)
+        #expect(bench.home == "m3")
+    }
+
     @Test func aVolumeThatMovedWithoutItsUnitIsFollowed() {
         report("m1", .departed, 5, to: "m2", exists: false)
         report("m2", .departed, to: "m3", exists: false)

@@ -169,7 +169,9 @@ struct OperationSteps {
         if let other {
             return draft.change(operation) { $0.reason = "another operation is \(other.activity)" }
         }
-        if let reason = absentMachine(operation) ?? doubt(operation) ?? unsettledCopy(operation) {
+        if let reason = absentMachine(operation) ?? doubt(operation) ?? missingGeneration(operation)
+            ?? unsettledCopy(operation)
+        {
             guard waited < Limits.machine else { return fail(operation, reason) }
             return draft.change(operation) { $0.reason = reason }
         }
@@ -198,6 +200,17 @@ struct OperationSteps {
             draft.isInDoubt(group), operation.sends || !draft.hasAwaitedReports
         else { return nil }
         return group.copyObstacle(machines) ?? "the store was restored"
+    }
+
+    /// Only a source that has stamped its copy knows after a restore that it may have handed it over.
+    private func missingGeneration(_ operation: VolumeOperation) -> String? {
+        guard operation.kind != .replicate, machines[operation.source]?.ledger != nil,
+            !operation.needsLostSource,
+            draft.records(of: operation.contents, on: operation.source).contains(where: {
+                $0.cluster == 0
+            })
+        else { return nil }
+        return "the volume is of an earlier release, and has yet to get its generation"
     }
 
     /// A report that is left from an earlier attempt must not pass for one of this.

@@ -94,14 +94,15 @@ struct ReplacedCopies {
 
 extension Draft {
     /// Whether a unit would find this copy, although it was last stamped before a restore of the store.
+    /// A departure is stamped before the copy is set aside, so a power cut can leave that in place too.
     func isOutdated(_ stamp: VolumeStamp) -> Bool {
-        stamp.isInPlace && stamp.exists && stamp.cluster != context.cluster
+        stamp.tenure != .unstamped && stamp.exists && stamp.cluster != context.cluster
     }
 }
 
 extension VolumeStamp {
     /// A later copy to the same machine takes over the files of its standby copy.
     func hasUsedUp(_ other: VolumeCopy) -> Bool {
-        copy == other.id || other.role == .standby && copy > other.id
+        isInPlace && (copy == other.id || other.role == .standby && copy > other.id)
     }
 }
