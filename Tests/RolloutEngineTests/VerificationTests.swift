@@ -1,6 +1,7 @@
 import Base
 import ClusterModel
 import Placement
+import Problems
 import RolloutEngine
 import Testing
 import Wire
@@ -34,6 +35,35 @@ import Wire
         cluster.set(trial.unit, on: "w", crashes: true)
         for _ in 0..<10 { cluster.advance(60) }
         #expect(cluster.rollout == paused && paused.phase == .paused && !paused.rollingBack)
+    }
+
+    @Test mutating func aUnitWhoseMachineRebootsDuringARestoreIsStillJudged() throws {
+        cluster.run("db.service", "MachineID=m3", on: ["m3"])
+        try cluster.start()
+        cluster.advance()
+        cluster.view.machines["m3"] = nil
+        cluster.remove("db.service", from: "m3")
+        cluster.view.releaseRollout!.clusterID = 9
+        cluster.advance()
+        try cluster.control(.resume(skipping: []))
+        cluster.advance()
+        #expect(cluster.advance(400).hasSuffix("waiting for 'm3' to be online"))
+        cluster.add("m3")
+        cluster.view.updateRecords["m3"]?.version = "2"
+        cluster.set("db.service", on: "m3", crashes: true)
+        for _ in 0..<3 { cluster.advance(30) }
+        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "m3", unit: "db.service"))
+    }
+
+    @Test mutating func aUnitThatRunsAndWaitsForAnotherMachineIsNotKnownToBeBroken() throws {
+        cluster.run("db.service", on: ["m3"])
+        cluster.view.apply(.verdict(of: "db.service", Verdict(reason: "no machine fits", since: 1)))
+        try #require(cluster.view.problems(at: cluster.now).contains { $0.id == "unit/db.service" })
+        try cluster.start()
+        for _ in 0..<2 { cluster.advance(400) }
+        #expect(
+            cluster.rollout.hasBaseline
+                && !cluster.rollout.knownProblems.contains("unit/db.service"))
     }
 
     @Test mutating func anApplicationMustStayHealthyOnTheCanary() throws {

@@ -19,6 +19,15 @@ extension RolloutController {
             }
             return false
         }
+        // A restored store does not know which machine is rebooting into the change.
+        let away = rollout.machines.map(\.name).filter { cluster.machines[$0] == nil }
+        let back = start + UInt64(rollout.rebootSeconds)
+        if time < back, !away.isEmpty, findings.baseline.contains(where: \.isOfApplication) {
+            if rollout.phase == .running {
+                report(waitingFor: "\(listed(machines: away)) to be online", until: back)
+            }
+            return false
+        }
         let end = start + RolloutLimits.steady
         // A problem may be from before an outage, until the machines have renewed their reports.
         let isStale = inputs.watchedSince.map { time < $0 + RolloutLimits.freshReports } == true
@@ -52,8 +61,15 @@ extension RolloutController {
     mutating func takeBaseline() {
         let findings = findings
         let isChanged = { (name: String) in findings.changed.contains(name) }
+        // The ID of a unit's wait for another machine would also excuse its crash where it is.
+        let hasPlace = { [cluster] (problem: Problem) in
+            problem.kind == .unitPending
+                && (problem.severity == .warning
+                    || cluster.currentLocations(problem.subject.name).map(\.machine).contains(
+                        where: isChanged))
+        }
         rollout.knownProblems +=
-            findings.baseline.filter { !findings.isOnChanged($0) }.map(\.id)
+            findings.baseline.filter { !findings.isOnChanged($0) && !hasPlace($0) }.map(\.id)
         rollout.knownProblems += cluster.banList.filter { !isChanged($0.machine) }.map(\.id)
         rollout.knownProblems = rollout.knownProblems.withoutRepeats
         (rollout.hasBaseline, cachedFindings) = (true, nil)
