@@ -262,7 +262,7 @@ let package = Package(
             [
                 "Readiness", "ImageCatalog", "Containers", "IngressModel", "VolumeControl",
                 "Problems", "Plans", "Placement", "Records", "ClusterModel", "Volumes", "UnitFiles",
-                "ServiceRegistration", "Logs", "Wire", "Base",
+                "NetworkModel", "ServiceRegistration", "Logs", "Wire", "Base",
             ]),
         library(
             "cluster/ProjectOperations",
@@ -802,7 +802,7 @@ let package = Package(
             "RolloutEngineTests",
             [
                 "RolloutEngine", "Placement", "Base", "ClusterModel", "NetworkModel", "Volumes",
-                "Wire",
+                "Problems", "Wire",
             ]),
         tests(
             "PatchesTests",

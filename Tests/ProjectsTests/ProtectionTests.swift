@@ -117,6 +117,13 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
             try shop.plan(["web": "Label=1", "worker": "Environment=KEY=1"]).losses == [
                 "returns the variable 'KEY' of 'worker' to an earlier value"
             ])
+        #expect(
+            try shop.plan(["web": "Label=1", "renamed": "Environment=KEY=1"]).losses.count == 1)
+        shop.outside = []
+        #expect(
+            try shop.plan(["web": "Label=1", "worker": "Environment=KEY=1"]).losses == [
+                "replaces the secret value of 'KEY' in 'worker' with a plain one"
+            ])
     }
 
     @Test mutating func aCheckoutWithoutItsVariablesWouldDeployTheirDefaults() throws {
@@ -363,6 +370,14 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         let deployed = shop
         let refusal = #expect(throws: PlanRefusal.self) { _ = try deployed.rollback() }
         #expect(String(describing: refusal).contains("it differs only in the variable"))
+    }
+
+    @Test mutating func aRollbackCannotPublishThePortThatItTakesFromTheIngress() throws {
+        try shop.up(["cache": "PublishPort=6380:80"])
+        try shop.up(["cache": "Label=1" + site + "IngressPort=6380"])
+        let deployed = shop
+        let refusal = #expect(throws: PlanRefusal.self) { _ = try deployed.rollback() }
+        #expect(String(describing: refusal).contains("until this deployment is complete"))
     }
 
     @Test mutating func aVolumeKeepsThePolicyOfAServiceThatGoes() throws {

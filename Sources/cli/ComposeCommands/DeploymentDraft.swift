@@ -217,7 +217,8 @@ struct DeploymentDraft {
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {
-        guard !project.secrets.isEmpty || readsSecrets && project.hasSecretVariables else {
+        let hasVariables = project.hasSecretVariables || !owned.isEmpty
+        guard !project.secrets.isEmpty || readsSecrets && hasVariables else {
             return ProjectSecrets()
         }
         let prefix = SystemKeys.secrets + Array("\(project.name):".utf8)

@@ -22,6 +22,19 @@ extension UnitChange {
             .refusal(of: ports, changed: Set(changes.map(\.name.description)), services: services)
     }
 
+    /// The ingress keeps a deployment's earlier ports for its rollback, so on an ingress machine no
+    /// container could take one of them.
+    package static func heldPortRefusal(in changes: [UnitChange]) -> String? {
+        let changes = changes.filter { $0.new?.text != $0.old?.spec.text }
+        let old = IngressUse(changes.compactMap { one in one.old.map { (one.name, $0.spec) } })
+        guard !old.claims.isEmpty else { return nil }
+        let new = IngressUse(changes.compactMap { one in one.new.map { (one.name, $0) } })
+        return old.conflict(with: new).map {
+            "\($0) until this deployment is complete. A host port has no 'allow', and is open to all "
+                + "addresses. If that is meant, deploy without either first, and then with the host port"
+        }
+    }
+
     /// Refuses a domain of another namespace, and a host port that the ingress needs on every machine.
     ///
     /// `stored` is called only if a new or changed file has a domain or a host port.
@@ -45,15 +58,8 @@ extension UnitChange {
             let conflict = new.conflict(with: new) ?? new.conflict(with: others)
                 ?? others.conflict(with: new)
         else {
-            // The ingress keeps the earlier ports for a rollback, so the new container could not start.
-            guard isDeployment, let held = old.conflict(with: new), !hasSelector() else {
-                return ([], nil)
-            }
-            return (
-                [],
-                "\(held) until this deployment is complete. Deploy without either first, and then "
-                    + "with the host port"
-            )
+            let held = isDeployment ? heldPortRefusal(in: changes) : nil
+            return ([], held != nil && !hasSelector() ? held : nil)
         }
         guard !hasSelector() else {
             return (["\(conflict); keep it off the ingress machines"], nil)

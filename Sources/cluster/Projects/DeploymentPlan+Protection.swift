@@ -15,22 +15,20 @@ extension DeploymentPlan {
             + DomainAccess(old).losses(to: DomainAccess(new))
             + replacedSecrets.returning(
                 uses(new), after: uses(old), others: digestsOfHistory(old, new)
-            ).returnPhrases + DeploymentPlan.plainValues(in: new, after: old)
+            ).returnPhrases + plainValues(in: new, after: old)
     }
 
     /// A checkout without the `.env` has a variable's default, which may be the key that was replaced.
-    private static func plainValues(in new: [ServiceUnit], after old: [ServiceUnit]) -> [String] {
-        let secret = Dictionary(old.map { ($0.service, $0.file.secretVariables) }) { first, _ in
-            first
-        }
+    private func plainValues(in new: [ServiceUnit], after old: [ServiceUnit]) -> [String] {
+        let present = Dictionary(old.map { ($0.service, $0) }) { first, _ in first }
+        let replaced = replacedSecrets
         return new.compactMap { unit in
-            let before = (secret[unit.service] ?? []).map(\.name)
-            let lost = Set(before).subtracting(unit.file.secretVariables.map(\.name))
-            guard !lost.isEmpty else { return nil }
-            let names = lost.intersection(PlainVariables(unit.text).values.keys).sorted()
-            return names.isEmpty
-                ? nil
-                : "replaces the secret value of \(names.map { "'\($0)'" }.abridged) in '\(unit.service)' with a plain one"
+            let names =
+                present[unit.service].map(unit.plainVariables(secretIn:))
+                ?? replaced.formerSecrets(of: unit)
+            guard !names.isEmpty else { return nil }
+            let list = names.map { "'\($0)'" }.abridged
+            return "replaces the secret value of \(list) in '\(unit.service)' with a plain one"
         }
     }
 
@@ -89,5 +87,13 @@ extension DeploymentPlan {
                 SecretUse.digest(SecretUse.title(ofVariable: $0.key), $0.value)
             }
         }
+    }
+}
+
+extension ServiceUnit {
+    fileprivate func plainVariables(secretIn old: ServiceUnit) -> [String] {
+        let lost = Set(old.file.secretVariables.map(\.name)).subtracting(
+            file.secretVariables.map(\.name))
+        return lost.isEmpty ? [] : lost.intersection(PlainVariables(text).values.keys).sorted()
     }
 }

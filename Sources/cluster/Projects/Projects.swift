@@ -34,7 +34,7 @@
 ///
 /// Imports: `Problems`, `Plans`, `Placement`, `Readiness`, `Records`, `ClusterModel`, `Volumes`,
 /// `VolumeControl`, `ImageCatalog`, `IngressModel`, `Containers`, `Logs`, `ServiceRegistration`,
-/// `UnitFiles`, `Wire`, `Base`.
+/// `NetworkModel`, `UnitFiles`, `Wire`, `Base`.
 /// Never: the store, files, clocks.
 internal import Base
 package import ClusterModel

@@ -1,6 +1,7 @@
 package import Base
 package import ClusterModel
 internal import ImageCatalog
+internal import NetworkModel
 package import Plans
 package import Records
 internal import UnitFiles
@@ -90,6 +91,11 @@ package struct Rollback {
             ? [] : view.projects[project]?.pendingImages.filter { !waiting.contains($0) } ?? []
         if secrets != nil { try checkSecrets(of: protection, project) }
         try checkImages(stored, project, view)
+        if view.ingress.settings.selector.isEmpty,
+            let held = UnitChange.heldPortRefusal(in: plan.unitChanges)
+        {
+            throw .failed("\(failure(project)): \(held)")
+        }
         warnings = (plan.losses + (secrets == nil ? unreadVariables : [])).map { "this \($0)" }
         warnings += plan.startsWithoutData.map {
             "this starts \($0). The data stays on its machine, unused"

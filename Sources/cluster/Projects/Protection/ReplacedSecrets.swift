@@ -57,13 +57,23 @@ struct ReplacedSecrets: Equatable {
     {
         let (known, replaced) = (Set(entries), Set(entries.map(\.digest) + others))
         let (now, places) = (Set(present.map(\.entry)), Set(present.map(\.place)))
-        let (titles, inUse) = (Set(present.map(\.title)), Set(present.map(\.digest)))
+        let inUse = Set(present.map(\.digest))
         return wanted.filter { use in
             guard !now.contains(use.entry) else { return false }
-            guard titles.contains(use.title) else { return known.contains(use.entry) }
             return inUse.contains(use.digest)
                 ? places.contains(use.place) && known.contains(use.entry)
                 : replaced.contains(use.digest)
+        }
+    }
+
+    /// The plain variables of a service that has had them as secret ones.
+    func formerSecrets(of unit: ServiceUnit) -> [String] {
+        guard !entries.isEmpty else { return [] }
+        let places = Set(entries.map(\.place))
+        return PlainVariables(unit.text).values.keys.sorted().filter {
+            places.contains(
+                SecretUse(service: unit.service, title: SecretUse.title(ofVariable: $0), value: [])
+                    .place)
         }
     }
 
