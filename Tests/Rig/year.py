@@ -52,6 +52,8 @@ RETAINED_FILES = {
     "var/lib/martlet/scheduler/.blobs": DEPLOYMENTS * 16 * 1024 + 3 * MIB,
     # The bundles of two releases: updates.md.
     "var/lib/martlet/update/bundles": 2 * 140 * MIB,
+    # The newest six backups of the store, and one for each of six hours: backups.md. Each has all revisions.
+    "var/lib/martlet/backups": 12 * 8 * MIB,
     # A day of points: logs.md.
     "var/lib/martlet/scheduler/.usage": 4 * MIB,
     # The access log and the journal: requests.md, resources.md.
