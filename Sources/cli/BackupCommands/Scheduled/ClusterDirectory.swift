@@ -53,7 +53,8 @@ struct ClusterDirectory {
     func requiredTarget() throws(CommandError) -> BackupTarget {
         guard let target = try savedTarget() else {
             throw .failed(
-                "'\(path)' knows no backup target. Name a backup file, a directory or an s3:// address"
+                "'\(path)' knows no backup target. Name a backup file, a directory or an s3:// address. "
+                    + "'martlet backup get NAME' fetches a backup that the members keep"
             )
         }
         return target
