@@ -374,7 +374,7 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
 
     @Test mutating func aRollbackCannotPublishThePortThatItTakesFromTheIngress() throws {
         try shop.up(["cache": "PublishPort=6380:80"])
-        try shop.up(["cache": "Label=1" + site + "IngressPort=6380"])
+        try shop.up(["cache": "Label=1" + site + "Domain=a.test;IngressPort=6380"])
         let deployed = shop
         let refusal = #expect(throws: PlanRefusal.self) { _ = try deployed.rollback() }
         #expect(String(describing: refusal).contains("until this deployment is complete"))

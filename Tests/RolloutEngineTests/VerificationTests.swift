@@ -38,17 +38,20 @@ import Wire
     }
 
     @Test mutating func aUnitWhoseMachineRebootsDuringARestoreIsStillJudged() throws {
-        cluster.run("db.service", "MachineID=m3", on: ["m3"])
+        cluster.run("db.service", on: ["m3"])
         try cluster.start()
         cluster.advance()
         cluster.view.machines["m3"] = nil
         cluster.remove("db.service", from: "m3")
+        cluster.view.apply(
+            .verdict(of: "db.service", Verdict(reason: "its data is on m3", since: 1)))
         cluster.view.releaseRollout!.clusterID = 9
         cluster.advance()
         try cluster.control(.resume(skipping: []))
         cluster.advance()
         #expect(cluster.advance(400).hasSuffix("waiting for 'm3' to be online"))
         cluster.add("m3")
+        cluster.view.apply(.verdict(of: "db.service", nil))
         cluster.view.updateRecords["m3"]?.version = "2"
         cluster.set("db.service", on: "m3", crashes: true)
         for _ in 0..<3 { cluster.advance(30) }

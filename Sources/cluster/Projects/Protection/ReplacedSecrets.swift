@@ -50,19 +50,20 @@ struct ReplacedSecrets: Equatable {
             .map(\.entry)
     }
 
-    /// Those of `wanted` that bring back a replaced value. `others` are further digests of such values.
+    /// Those of `wanted` that bring back a replaced value. `others` are digests of values that are out of use.
     /// A service that only catches up with the value of another returns to nothing.
     func returning(_ wanted: [SecretUse], after present: [SecretUse], others: [UInt64])
         -> [SecretUse]
     {
-        let (known, replaced) = (Set(entries), Set(entries.map(\.digest) + others))
+        let (known, replaced, others) = (Set(entries), Set(entries.map(\.digest)), Set(others))
         let (now, places) = (Set(present.map(\.entry)), Set(present.map(\.place)))
-        let inUse = Set(present.map(\.digest))
+        let (titles, inUse) = (Set(present.map(\.title)), Set(present.map(\.digest)))
         return wanted.filter { use in
             guard !now.contains(use.entry) else { return false }
             return inUse.contains(use.digest)
                 ? places.contains(use.place) && known.contains(use.entry)
                 : replaced.contains(use.digest)
+                    || titles.contains(use.title) && others.contains(use.digest)
         }
     }
 
