@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func aSeedMakesTheSameRunAgain() {
-        var options = ClusterSimulation.Options(seed: 5)
+        var options = ClusterSimulation.Options(seed: 6)
         options.hasApplication = true
         let report = ClusterSimulation.run(options)
         #expect(report.counters.deployments > 1 && report.counters.rollouts > 0)

@@ -21,8 +21,8 @@ final class SimulatedDatabase {
     private var history = WriteHistory()
     /// The contents that orders have chosen since the last write.
     private var chosen: [Int] = []
-    /// The store in which a promotion has replaced the last write. A restore takes that back.
-    private var replacedIn: Int?
+    /// The promotions that have replaced the last write, each with the store that has ordered it.
+    private var replacements: [(id: UInt64, cluster: Int)] = []
     /// The last phase of each move and promotion.
     private var phases: [UInt64: VolumePhase] = [:]
 
@@ -60,11 +60,19 @@ final class SimulatedDatabase {
         }
         guard let content = node.disk.current,
             chosen.contains(content)
-                || content == history.latest && replacedIn != world.store.cluster
+                || content == history.latest && !isReplaced
         else { return world.fail("the unit runs on \(node.name) with a stale or empty copy") }
         if content != history.latest { world.count(\.losses) }
-        (chosen, replacedIn) = ([], nil)
+        (chosen, replacements) = ([], [])
         node.disk.current = history.append(to: content, at: world.clock)
+    }
+
+    /// A restore takes a promotion back, unless the store knows of its loss.
+    private var isReplaced: Bool {
+        replacements.contains { id, cluster in
+            cluster == world.store.cluster
+                || world.store.view.volumeTransfers.losses.contains { $0.id == id }
+        }
     }
 
     /// A copy keeps the times of its files.
@@ -106,7 +114,7 @@ final class SimulatedDatabase {
     /// The machines that have the last write in place, if `content` lacks it. Once a promotion has
     /// replaced that write, no unit may start on it either.
     private func newer(than content: Int?) -> [Node] {
-        guard replacedIn != world.store.cluster else { return [] }
+        guard !isReplaced else { return [] }
         return world.nodes.filter { content != history.latest && $0.disk.current == history.latest }
     }
 
@@ -137,7 +145,7 @@ final class SimulatedDatabase {
         if operation.needsLostSource { checkIsNewest(target.disk.current, chosenBy: "a promotion") }
         if operation.automatic { checkAutomaticPromotion(of: target.disk.current) }
         choose(target)
-        replacedIn = world.store.cluster
+        replacements.append((operation.id, world.store.cluster))
     }
 
     private func checkAutomaticPromotion(of content: Int?) {
