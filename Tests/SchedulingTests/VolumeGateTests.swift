@@ -16,12 +16,12 @@ struct VolumeGateTests {
         harness.run("db.service")
     }
 
-    private mutating func grant(_ generation: UInt64?, in cluster: UInt64) {
+    private mutating func grant(_ generation: UInt64?, in cluster: UInt64, more: String = "") {
         let grants = generation.map {
             [VolumeGrant(name: "db", kind: .stateDirectory, generation: $0, cluster: cluster)]
         }
         let assignment = Assignment(
-            text: "[Service]\nStateDirectory=db", target: .running, volumes: grants ?? [])
+            text: "[Service]\nStateDirectory=db" + more, target: .running, volumes: grants ?? [])
         let event = Event(type: .put, kv: AgentHarness.pair("db.service", assignment))
         harness.send(.store(.update(prefix: AgentHarness.prefix, .changes([event]))))
     }
@@ -51,6 +51,18 @@ struct VolumeGateTests {
         expectWait(for: "known to be the newest")
         grant(6, in: 2)
         #expect(harness.takeJobs() == ["start db.service"])
+    }
+
+    @Test mutating func theOldProcessDoesNotPassForANewFileThatWasWithheld() {
+        let next = "\nExecStart=/bin/next\n[X-Lifecycle]\nOverlap=no"
+        harness.send(.savedCluster(isSame: false))
+        harness.send(.ledger(.cluster(2)))
+        grant(5, in: 1, more: next)
+        harness.wait(1)
+        #expect(harness.report("db.service")?.trouble.contains("known to be the newest") == true)
+        grant(5, in: 2, more: next)
+        harness.wait(1)
+        #expect(harness.takeJobs() == [] && harness.report("db.service")?.health == .unproven)
     }
 
     @Test mutating func aBootWithoutTheStoreWaitsUntilTheVolumeIsBack() {

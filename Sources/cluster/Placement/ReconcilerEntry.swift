@@ -196,8 +196,13 @@ extension Reconciler {
                     && (hasStartFailure || !isWanted) ? .none : state
             let isNew = !isWanted || isStarted || hasStartFailure
             let hash = trouble.isEmpty ? installed : desired?.hash
+            // A start that was withheld has been reported with the new hash, and the old process still runs.
+            let wasWithheld =
+                !isNew && state.isUp && told?.hash == desired?.hash
+                && told?.health != .well && told?.health != .unchecked
             return Report(
-                state: state, health: reportedHealth, hash: isNew ? hash ?? 0 : told?.hash ?? 0,
+                state: state, health: wasWithheld ? .unproven : reportedHealth,
+                hash: isNew ? hash ?? 0 : told?.hash ?? 0,
                 trouble: cause.isEmpty || !state.isFailing ? trouble : cause,
                 failure: state.isFailing ? failure : "", isHopeless: isHopeless,
                 hasEnded: isStarted && isWanted && state.active == "inactive",
