@@ -57,6 +57,13 @@ import Wire
         settle(after: 5)
     }
 
+    @Test mutating func aMachineIsNotBlamedForTheTimeInWhichTheStoreWasUnavailable() {
+        #expect(settle().hasSuffix("waiting for 'w' to accept the request"))
+        cluster.inputs.watch(nil, at: cluster.time)
+        #expect(settle(after: 60).hasSuffix("waiting for 'w' to accept the request"))
+        #expect(settle(after: 30).contains("'w' does not answer"))
+    }
+
     @Test mutating func aServicesOnlyUnitGetsNoSecondCopy() throws {
         for (name, unit) in [
             ("cache", "cache.service"), ("one@", "one@1.service"), ("web@", "web@1.service"),

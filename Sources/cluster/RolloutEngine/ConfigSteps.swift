@@ -88,7 +88,8 @@ extension RolloutController {
     }
 
     private mutating func awaitPickup(_ machine: inout RolloutMachine) {
-        let deadline = machine.since + RolloutLimits.pickup
+        // Nobody can read the request while the store is unavailable.
+        let deadline = max(machine.since, inputs.watchedSince ?? 0) + RolloutLimits.pickup
         report(waitingFor: "'\(machine.name)' to accept the request", until: deadline)
         guard time >= deadline else { return }
         halt("'\(machine.name)' does not answer. Check that its martlet-provision runs")

@@ -246,6 +246,8 @@ final class World {
     private func step() {
         mayStallMember()
         hasStore = members.count { machine($0).votes } > members.count / 2
+        // Without a quorum, no decision can be taken back.
+        if !hasStore, lastFault != nil { lastFault = time }
         if hasStore {
             if scheduler == nil || happens(perMillion: 3_000) {
                 scheduler = SimulatedScheduler(seed: generator.next())
