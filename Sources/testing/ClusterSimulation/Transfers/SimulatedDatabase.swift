@@ -67,12 +67,15 @@ final class SimulatedDatabase {
         node.disk.current = history.append(to: content, at: world.clock)
     }
 
-    /// A restore takes a promotion back, unless the store knows of its loss.
-    private var isReplaced: Bool {
-        replacements.contains { id, cluster in
-            cluster == world.store.cluster
-                || world.store.view.volumeTransfers.losses.contains { $0.id == id }
-        }
+    /// A restore takes a promotion back.
+    private var isReplaced: Bool { replacements.contains { $0.cluster == world.store.cluster } }
+
+    /// A restored store that knows of the loss may also go on from the promoted copy.
+    private var isGivenUp: Bool {
+        isReplaced
+            || replacements.contains { id, _ in
+                world.store.view.volumeTransfers.losses.contains { $0.id == id }
+            }
     }
 
     /// A copy keeps the times of its files.
@@ -111,10 +114,9 @@ final class SimulatedDatabase {
         if let content = node.disk.current { chosen.append(content) }
     }
 
-    /// The machines that have the last write in place, if `content` lacks it. Once a promotion has
-    /// replaced that write, no unit may start on it either.
+    /// The machines that have the last write in place, if `content` lacks it.
     private func newer(than content: Int?) -> [Node] {
-        guard !isReplaced else { return [] }
+        guard !isGivenUp else { return [] }
         return world.nodes.filter { content != history.latest && $0.disk.current == history.latest }
     }
 
