@@ -369,7 +369,7 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         for key in 1...2 { try shop.up(["web": "Environment=KEY=\(key)"]) }
         let deployed = shop
         let refusal = #expect(throws: PlanRefusal.self) { _ = try deployed.rollback() }
-        #expect(String(describing: refusal).contains("it differs only in the variable"))
+        #expect(refusal?.message.contains("only in the variable 'KEY'") == true)
     }
 
     @Test mutating func aRollbackCannotPublishThePortThatItTakesFromTheIngress() throws {
