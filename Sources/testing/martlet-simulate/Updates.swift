@@ -30,7 +30,7 @@ extension Simulate {
         let options = UpdateSimulation.Options(machines: cluster.machines, isCalm: updates.calm)
         let flags =
             (cluster.machines.map { " --machines \($0)" } ?? "") + (updates.calm ? " --calm" : "")
-        while runs < seeds || total.powerCuts < updates.powerCuts {
+        while runs < seeds || broken == 0 && total.powerCuts < updates.powerCuts {
             let report = UpdateSimulation.run(
                 scenario, seed: seed &+ runs, options, trace: trace ? { print($0) } : nil)
             if let violation = report.violation {
