@@ -73,4 +73,16 @@ import UnitFiles
         for _ in 0..<3 { try harness.carryOutOnce() }
         #expect(try spread(&harness) == [4, 4, 4])
     }
+
+    /// A rollout must learn of it before a change of the leader can lose it.
+    @Test func aBanIsListedOnceTheUnitIsOrderedToLeave() throws {
+        var harness = harness()
+        try harness.want("bad")
+        try harness.settle()
+        let home = harness["bad"][0]
+        harness.placement.heard(try UnitName("bad"), on: home, .hopeless)
+        let decisions = harness.placement.plan(at: harness.now)
+        try #require(decisions.contains(.release("bad.service", from: home)))
+        #expect(harness.placement.bans == ["bad.service": [home]])
+    }
 }

@@ -65,6 +65,16 @@ import Wire
             cluster.advance() == "0 of 6 machines updated; waiting for 'a' (offline or on hold)")
     }
 
+    @Test mutating func aPauseDoesNotReplaceAnOfflineCanaryThatHasInstalledTheRelease() throws {
+        try cluster.start()
+        cluster.advance()
+        (cluster.view.machines["a"], cluster.view.updateRecords["a"]!.staged) = (nil, "2")
+        try cluster.control(.pause)
+        cluster.advance()
+        try cluster.control(.resume(skipping: []))
+        #expect(cluster.advance().hasSuffix("waiting for 'a' (offline or on hold)"))
+    }
+
     @Test mutating func aMachineThatJoinsIsTakenIn() throws {
         cluster.options.skipped = ["c"]
         try cluster.start()

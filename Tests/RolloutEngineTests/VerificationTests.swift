@@ -48,8 +48,8 @@ import Wire
         cluster.view.releaseRollout!.clusterID = 9
         cluster.advance()
         try cluster.control(.resume(skipping: []))
-        cluster.advance()
-        #expect(cluster.advance(400).hasSuffix("waiting for 'm3' to be online"))
+        for _ in 0..<2 { cluster.advance(400) }
+        try #require(cluster.rollout.hasBaseline)
         cluster.add("m3")
         cluster.view.apply(.verdict(of: "db.service", nil))
         cluster.view.updateRecords["m3"]?.version = "2"
@@ -67,6 +67,46 @@ import Wire
         #expect(
             cluster.rollout.hasBaseline
                 && !cluster.rollout.knownProblems.contains("unit/db.service"))
+    }
+
+    @Test mutating func aUnitThatWasPendingBeforeIsJudgedWhereItStarts() throws {
+        cluster.run("db.service", on: [])
+        cluster.view.apply(.verdict(of: "db.service", Verdict(reason: "no machine fits", since: 1)))
+        try rebootCanary()
+        cluster.set(trial.unit, on: "w")
+        #expect(cluster.advance().hasSuffix("on 'w' to stay healthy for 60 s"))
+        cluster.view.apply(.verdict(of: "db.service", nil))
+        cluster.set("db.service", on: "w", crashes: true)
+        for _ in 0..<2 { cluster.advance(30) }
+        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "w", unit: "db.service"))
+    }
+
+    @Test(arguments: [false, true])
+    mutating func aMachineThatGotTheReleaseOtherwiseJudgesItToo(wasBroken: Bool) throws {
+        cluster.add("x")
+        cluster.view.updateRecords["x"]?.version = "2"
+        cluster.run("db.service", on: ["x"])
+        cluster.set("db.service", on: "x", crashes: wasBroken, isUp: !wasBroken)
+        try rebootCanary()
+        cluster.set("db.service", on: "x", crashes: true, isUp: false)
+        for _ in 0..<2 { cluster.advance(30) }
+        #expect(cluster.rollout.suspect?.machine == (wasBroken ? nil : "x"))
+    }
+
+    @Test mutating func anApplicationThatKeepsMovingAwayFromItsCrashesIsNotSoaked() throws {
+        try cluster.start()
+        cluster.advance()
+        for (index, machine) in cluster.rollout.machines.enumerated() {
+            cluster.view.updateRecords[machine.name]?.version = "2"
+            cluster.view.releaseRollout?.machines[index].stage = .done
+        }
+        cluster.run("late.service", on: ["w"])
+        cluster.view.bans["late.service"] = BanRecord(machines: ["m2"])
+        var report = cluster.view.locations["late.service"]?.first?.report
+        report?.since = (cluster.time + 170) * 1_000_000_000
+        cluster.view.apply(.report(of: "late.service", on: "w", report))
+        cluster.advance(180)
+        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "m2", unit: "late.service"))
     }
 
     @Test mutating func anApplicationMustStayHealthyOnTheCanary() throws {

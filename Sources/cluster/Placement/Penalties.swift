@@ -28,7 +28,8 @@ extension Placement {
         var bans: [String: [String]] = [:]
         for (job, extra) in extras {
             let hosts = extra.failures.filter {
-                $0.revision == jobs[job].revision && jobs[job].assignments[on: $0.host] == nil
+                $0.revision == jobs[job].revision
+                    && jobs[job].assignments[on: $0.host]?.assigned?.target == nil
             }
             guard !hosts.isEmpty else { continue }
             bans[jobs[job].name.description] = hosts.map { machines.hosts[$0.host].name }.sorted()

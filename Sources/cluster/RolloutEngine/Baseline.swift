@@ -19,22 +19,13 @@ extension RolloutController {
             }
             return false
         }
-        // A restored store does not know which machine is rebooting into the change.
-        let away = rollout.machines.map(\.name).filter { cluster.machines[$0] == nil }
-        let back = start + UInt64(rollout.rebootSeconds)
-        if time < back, !away.isEmpty, findings.baseline.contains(where: \.isOfApplication) {
-            if rollout.phase == .running {
-                report(waitingFor: "\(listed(machines: away)) to be online", until: back)
-            }
-            return false
-        }
         let end = start + RolloutLimits.steady
         // A problem may be from before an outage, until the machines have renewed their reports.
         let isStale = inputs.watchedSince.map { time < $0 + RolloutLimits.freshReports } == true
         let conditions = UnitConditions(cluster)
         let passing = findings.baseline.filter { isStale || isRecovering($0, conditions) }
         let starting = (findings.transitions + passing).first {
-            $0.isOfApplication && !findings.isOnChanged($0)
+            $0.isOfApplication && !findings.isOwn($0.machine)
         }
         guard time < end, let starting else { return true }
         if rollout.phase == .running { report(waitingFor: findings.describe(starting), until: end) }
@@ -57,21 +48,20 @@ extension RolloutController {
         }
     }
 
-    /// Problems on changed machines are never accepted.
+    /// Problems on the machines that this rollout has changed are never accepted.
     mutating func takeBaseline() {
         let findings = findings
-        let isChanged = { (name: String) in findings.changed.contains(name) }
-        // The ID of a unit's wait for another machine would also excuse its crash where it is.
-        let hasPlace = { [cluster] (problem: Problem) in
-            problem.kind == .unitPending
-                && (problem.severity == .warning
-                    || cluster.currentLocations(problem.subject.name).map(\.machine).contains(
-                        where: isChanged))
-        }
         rollout.knownProblems +=
-            findings.baseline.filter { !findings.isOnChanged($0) && !hasPlace($0) }.map(\.id)
-        rollout.knownProblems += cluster.banList.filter { !isChanged($0.machine) }.map(\.id)
+            findings.baseline.filter { !findings.isOwn($0.machine) }.map(\.knownID)
+        rollout.knownProblems += cluster.banList.filter { !findings.isOwn($0.machine) }.map(\.id)
         rollout.knownProblems = rollout.knownProblems.withoutRepeats
         (rollout.hasBaseline, cachedFindings) = (true, nil)
+    }
+}
+
+extension Findings {
+    /// Whether this rollout has changed the machine.
+    fileprivate func isOwn(_ machine: String?) -> Bool {
+        machine.map { changed.contains($0) && !unlisted.contains($0) } ?? false
     }
 }

@@ -16,6 +16,8 @@ struct Findings {
     let present: Set<String>
     /// The machines that have what is rolled out.
     let changed: Set<String>
+    /// Those of them that did not get it from this rollout, such as one that was reset into the release.
+    let unlisted: Set<String>
     /// The applications that have an unfinished rolling update, which may be what breaks them.
     let updating: Set<String>
 
@@ -32,15 +34,26 @@ struct Findings {
         all.problems.removeAll { $0.kind == .replicasTogether }
         all.transitions.removeAll { $0.kind == .replicasTogether }
         let known = Set(rollout.knownProblems)
-        let isNew = { (problem: Problem) in !known.contains(problem.id) && problem.isRelevant }
-        changed = Set(rollout.machines.filter { rollout.hasChanged($0, in: cluster) }.map(\.name))
+        let isNew = { (problem: Problem) in
+            problem.isRelevant && known.isDisjoint(with: [problem.id, problem.knownID])
+        }
+        let released = cluster.updateRecords.filter {
+            rollout.kind == .release && $1.version == rollout.version
+        }
+        // An automatic rollout skips every machine that it need not change.
+        let ignored = rollout.automatic == nil ? rollout.skipped : []
+        unlisted = Set(released.keys).subtracting(rollout.machines.map(\.name) + ignored)
+        changed = unlisted.union(
+            rollout.machines.filter { rollout.hasChanged($0, in: cluster) }.map(\.name))
         let suspects = changed.union(rollout.suspect.map { [$0.machine] } ?? [])
         problems = all.problems.filter(isNew).map { cluster.locating($0, among: suspects) }
         transitions = all.transitions.filter(isNew).map { cluster.locating($0, among: suspects) }
         baseline =
             all.problems.filter { $0.isRelevant || $0.isOfApplication }
             + all.transitions.filter(\.isOfApplication)
-        present = Set((all.problems + all.transitions).map(\.id) + cluster.banList.map(\.id))
+        present = Set(
+            (all.problems + all.transitions).flatMap { [$0.id, $0.knownID] }
+                + cluster.banList.map(\.id))
         updating = Set(
             cluster.rollingUpdates.keys.filter { cluster.unfinishedUpdate(of: $0) != nil }.map(
                 \.application))
@@ -90,6 +103,9 @@ extension Problem {
         else { return false }
         return severity == .error || subject.kind == .unit && kind != .unitPending
     }
+
+    /// Its entry among the known problems. A unit's wait has the ID of its crash, and must not excuse that.
+    var knownID: String { kind == .unitPending ? "wait/\(subject.name)" : id }
 
     var isOfApplication: Bool {
         subject.kind == .unit || subject.kind == .service || kind == .domainFailing

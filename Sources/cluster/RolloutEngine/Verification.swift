@@ -272,10 +272,17 @@ extension RolloutController {
         else { return true }
         let end = min(
             last.value / 1_000_000_000 + soak, rollout.stepSince + RolloutLimits.lastSoaks * soak)
-        if time < end {
+        guard time >= end else {
             report(waitingFor: "'\(last.key)' to stay healthy for \(soak) s", until: end)
+            return false
         }
-        return time >= end
+        // Each move away from a crash loop ends the symptom before it has lasted.
+        let ban = cluster.banList.first {
+            $0.unit.application == last.key && changed.contains($0.machine)
+        }
+        guard let ban, time < last.value / 1_000_000_000 + soak else { return true }
+        blame(ban: ban)
+        return false
     }
 
     private mutating func pass() {

@@ -12,7 +12,7 @@ extension RolloutController {
         let order = order(of: remaining.filter(isAvailable))
         // A canary that has gone offline may come back with the release.
         let canaries = rollout.machines.filter {
-            order.isCanary && $0.stage == .preparing && cluster.machines[$0.name] == nil
+            order.isCanary && cluster.machines[$0.name] == nil && mayHaveRelease($0)
         }
         guard !order.candidates.isEmpty, canaries.isEmpty else {
             let names = listed(machines: canaries.isEmpty ? remaining : canaries.map(\.name))
@@ -27,6 +27,14 @@ extension RolloutController {
                 within: RolloutLimits.wait)
         }
         begin(wave)
+    }
+
+    /// A halt or a pause takes a machine's stage back, but an offline one has withdrawn nothing.
+    private func mayHaveRelease(_ machine: RolloutMachine) -> Bool {
+        guard machine.stage == .pending, rollout.kind == .release,
+            let record = cluster.updateRecords[machine.name]
+        else { return machine.stage == .preparing }
+        return [record.staged, record.version].contains(rollout.version)
     }
 
     private func isAvailable(_ name: String) -> Bool {
