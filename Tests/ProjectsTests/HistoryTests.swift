@@ -254,8 +254,9 @@ import Wire
         #expect(refusal().contains("its image 'localhost/web@sha256:010101010101' was removed"))
     }
 
-    @Test mutating func anAutomaticUpdateDoesNotUndoARollback() throws {
-        let references = (1...2).map {
+    @Test(arguments: [1, 2])
+    mutating func anAutomaticUpdateDoesNotUndoARollback(count: UInt8) throws {
+        let references = (0...count).map {
             "web:1@sha256:" + Hex.text([UInt8](repeating: $0, count: 32))
         }
         for reference in references {
@@ -264,10 +265,11 @@ import Wire
             web.isAutoUpdated = true
             try cluster.deploy([web])
         }
-        try rollBack()
+        for version in (1...UInt64(count)).reversed() { try rollBack(to: version) }
         let tag = ProjectImages(of: "shop", cluster.view).tag(of: "web")
         #expect(
-            tag?.rejected == references[1] && tag?.isDeployable == false && tag?.isAutomatic == true
+            tag?.rejected == references.last && tag?.isDeployable == false
+                && tag?.isAutomatic == true
         )
     }
 

@@ -262,7 +262,8 @@ extension DeploymentPlan.Entry {
 }
 
 extension [FollowedTag] {
-    /// An automatic update must not bring back the image that a rollback has left.
+    /// An automatic update must not bring back the image that a rollback has left. If an earlier
+    /// rollback has left a newer one, the tag still names that.
     func rejecting(_ entries: [DeploymentPlan.Entry], version: UInt64) -> [FollowedTag] {
         map { tag in
             guard tag.isAutomatic,
@@ -271,8 +272,12 @@ extension [FollowedTag] {
                 })?.imageChange
             else { return tag }
             var next = tag.about(restored)
-            next.newest = left
-            next.reject(left, "an operator has returned to version \(version)")
+            if ["", restored].contains(tag.rejected) {
+                next.reject(left, "an operator has returned to version \(version)")
+            } else {
+                next.reject(tag.rejected, tag.rejection)
+            }
+            next.newest = next.rejected
             return next
         }
     }
