@@ -125,4 +125,19 @@ struct VolumeGateTests {
         target.send(.ledger(.task(task, isDone: true)))
         #expect(target.ledger.stamps.map(\.cluster) == [1])
     }
+
+    /// The store is restored, and gives up a promotion onto this machine.
+    @Test(arguments: [false, true])
+    mutating func anUninstallLeavesTheEarlierCopyMarkedAsOutdated(hasInstalled: Bool) {
+        var task = VolumeTask(action: .install)
+        task.data = VolumeSet(
+            volumes: [VolumeName(name: "db", isStateDirectory: true)], units: ["db.service"])
+        if !hasInstalled { harness.send(.ledger(.task(task, isDone: true))) }
+        harness.send(.ledger(.cluster(2)))
+        if hasInstalled { harness.send(.ledger(.task(task, isDone: false))) }
+        task.action = .uninstall
+        for isDone in [false, true] { harness.send(.ledger(.task(task, isDone: isDone))) }
+        #expect(harness.ledger.stamps.map(\.tenure) == [hasInstalled ? .owned : .arrived])
+        #expect(harness.ledger.stamps[0].cluster != 2)
+    }
 }

@@ -137,4 +137,15 @@ struct MachineNotesTests {
         #expect(diverged.count == 1 && tasks.map(\.action) == [.discard, .find])
         #expect(tasks.first?.keep.count == 1)
     }
+
+    @Test func whatAnUnfinishedRestoreHasDisplacedIsListed() throws {
+        let backup = bench.view.volumeTransfers
+        bench.submit(try bench.request.restore(bench.request.single.volumes))
+        bench.run(until: .installing)
+        let operation = try #require(bench.last)
+        bench.restore(backup)
+        report("m1", "m2")
+        bench.run()
+        #expect(diverged == [operation.id + 1])
+    }
 }

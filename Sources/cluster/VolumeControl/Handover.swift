@@ -18,6 +18,13 @@ struct Handover {
             progress: operation.progress, cluster: operation.cluster)
     }
 
+    /// What the target had in the volumes' place.
+    var displaced: VolumeCopy {
+        var copy = copyOnTarget(.diverged)
+        (copy.id, copy.progress) = (operation.id &+ 1, nil)
+        return copy
+    }
+
     private var isFenced: Bool {
         draft.group(of: operation.contents, on: operation.source).map(draft.isFenced) ?? false
     }
@@ -63,11 +70,7 @@ struct Handover {
         rebind()
         updateFollowers()
         draft.put(copyOnTarget(.discarded))
-        if hasSetAside {
-            var aside = copyOnTarget(.diverged)
-            (aside.id, aside.progress) = (operation.id &+ 1, nil)
-            draft.put(aside)
-        }
+        if hasSetAside { draft.put(displaced) }
         guard operation.source != operation.target else { return }
         var old = copyOnTarget(operation.kind == .move ? .previous : .diverged)
         (old.id, old.place, old.source) = (operation.id, .inPlace, operation.target)

@@ -59,7 +59,8 @@ struct MachineNotes {
             guard let ledger = draft.view.machines[name]?.ledger else { continue }
             var notes = wanted[name] ?? blank
             // The IDs of the last copies that are gone stay, as a backup may still have their records.
-            let gone = (ledger.notes?.copies ?? []).map(\.id).filter { !existing.contains($0) }
+            let present = existing.union(notes.copies.map(\.id))
+            let gone = (ledger.notes?.copies ?? []).map(\.id).filter { !present.contains($0) }
             notes.copies += gone.prefix(Limits.goneCopies).map {
                 VolumeCopy(id: $0, role: .discarded)
             }
@@ -78,6 +79,11 @@ struct MachineNotes {
         {
             if installed.contains(copy.id) { copy.place = .maybeInstalled }
             all[copy.machine, default: blank].copies.append(copy)
+        }
+        // The machine replaces its current copy before the store can record that.
+        for operation in draft.transfers.operations where operation.isIrreversible {
+            all[operation.target, default: blank].copies.append(
+                Handover(operation, draft).displaced)
         }
         for loss in draft.transfers.losses where !loss.accepted {
             var names = draft.groups.filter { $0.data.isRelated(to: loss.contents) }.map(\.machine)

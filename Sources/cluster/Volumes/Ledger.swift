@@ -42,6 +42,8 @@ extension VolumeLedger {
     package mutating func record(_ task: VolumeTask, isDone: Bool) {
         for name in task.data?.volumes ?? [] {
             change(name.volume) { [cluster] in
+                // What an earlier store has installed is not what this one undoes.
+                guard task.action != .uninstall || $0.cluster == cluster else { return }
                 // A store that was restored while the task ran has not ordered it.
                 $0.record(
                     task, isDone: isDone, in: isDone && $0.cluster != 0 ? $0.cluster : cluster)
@@ -120,6 +122,8 @@ extension VolumeStamp {
             if isDone { wasFound = false }
         case .uninstall where tenure == .arrived && isDone:
             (tenure, copy) = (successor.isEmpty ? .unstamped : .departed, 0)
+            // The copy that is back in place was current in an earlier store, and has yet to be set aside.
+            if tenure == .unstamped, generation != 0 { (tenure, self.cluster) = (.owned, 0) }
         case .retire:
             assign(to: task.data?.units ?? [], in: cluster)
             (tenure, successor, copy) = (.departed, task.peer, task.protects ? task.copy : 0)

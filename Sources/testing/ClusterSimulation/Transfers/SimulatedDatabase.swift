@@ -23,6 +23,8 @@ final class SimulatedDatabase {
     private var chosen: [Int] = []
     /// The promotions that have replaced the last write, each with the store that has ordered it.
     private var replacements: [(id: UInt64, cluster: Int)] = []
+    /// The source of a promotion, while the process runs that had the unit's lock at the handover.
+    private weak var lockHolder: Node?
     /// The last phase of each move and promotion.
     private var phases: [UInt64: VolumePhase] = [:]
 
@@ -48,6 +50,7 @@ final class SimulatedDatabase {
 
     /// The unit starts, and creates the volume if there is none.
     func open(on node: Node) {
+        lockHolder = nil
         node.disk.current = node.disk.current ?? 0
         node.create([volume])
         write(on: node)
@@ -57,6 +60,10 @@ final class SimulatedDatabase {
         guard !node.isSilenced(unit) else { return }
         if let other = writers.first(where: { $0 !== node }) {
             return world.fail("two writers: \(node.name) and \(other.name)")
+        }
+        if node === lockHolder, node.disk.current == history.latest {
+            node.disk.current = history.append(to: history.latest, at: world.clock)
+            return
         }
         guard let content = node.disk.current,
             chosen.contains(content)
@@ -135,6 +142,13 @@ final class SimulatedDatabase {
             phases.updateValue(operation.phase, forKey: operation.id) != operation.phase
         else { return }
         if operation.phase == .starting { checkHandover(operation) }
+        if operation.kind == .promote, operation.phase == .installing,
+            operation.source == operation.target,
+            let content = world.node(operation.target).disk.copies[operation.copy]?.content
+        {
+            // Nothing undoes this step, not even a restore of the store.
+            chosen.append(content)
+        }
         world.handoverFaults?.phaseChanged(operation)
     }
 
@@ -147,6 +161,7 @@ final class SimulatedDatabase {
         if operation.needsLostSource { checkIsNewest(target.disk.current, chosenBy: "a promotion") }
         if operation.automatic { checkAutomaticPromotion(of: target.disk.current) }
         choose(target)
+        lockHolder = writers.first { $0.name == operation.source }
         replacements.append((operation.id, world.store.cluster))
     }
 
