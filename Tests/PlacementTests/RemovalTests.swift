@@ -58,6 +58,19 @@ import UnitFiles
         #expect(harness["w@1"] == ["m1"] && harness["a"].isEmpty)
     }
 
+    @Test func aUnitThatRunsAFileWhichARestoreHasLostJoinsTheVolumeThatItShares() throws {
+        var harness = PlacementHarness()
+        for name in ["m1", "m2"] { harness.machine(name) }
+        let shared = UnitVolume(.stateDirectory, "data")
+        harness.placement.set(VolumeBinding(try UnitName("a"), shared, on: "m1"), isStored: true)
+        harness.placement.heard(try UnitName("b"), on: "m2", .up, version: 7)
+        try harness.want("b", "[Service]\nStateDirectory=data")
+        let machines = harness.placement.plan(at: harness.now).compactMap {
+            if case .bind(let binding) = $0 { binding.machine } else { nil }
+        }
+        #expect(!machines.contains("m2"))
+    }
+
     /// Both files arrive between two plans.
     @Test func aNewPatternMatchesAUnitThatIsLeavingWithAnEarlierFile() throws {
         var harness = PlacementHarness()

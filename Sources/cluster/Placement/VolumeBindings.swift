@@ -56,9 +56,11 @@ extension Placement {
             if latentVolumes.isShared(volume, with: jobs[job].name, volumeTable) { continue }
             let users = jobs[job].assignments.filter { assignment in
                 guard assignment.isAssigned, let kind = assignment.kind else { return false }
-                // The copy of a cache or a global unit gives way to one that others keep.
+                // The copy of a cache or a global unit gives way to one that others keep. So does a
+                // unit that runs a file which a restored store does not know.
+                let isKnown = assignment.assigned != nil || assignment.version == jobs[job].version
                 return volumes(of: job, as: kind).contains(volume)
-                    && (kinds[kind].need.keepsData
+                    && (kinds[kind].need.keepsData && isKnown
                         || volumeTable.shared(volume, with: jobs[job].name) == nil)
             }
             guard let host = (users.first(where: \.isRunning) ?? users.first).map({ Int($0.host) }),
