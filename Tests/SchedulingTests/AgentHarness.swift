@@ -37,7 +37,7 @@ struct AgentHarness {
     private var savedConfinements: [String: Confinement] = [:]
     /// Those that the units' files were written with.
     private(set) var confinements: [String: Confinement] = [:]
-    private var markers: Set<String> = []
+    var markers: Set<String> = []
     /// The last job of each unit, and all jobs since `takeJobs`.
     private var lastJobs: [String: SystemdJob] = [:]
     private var jobs: [String] = []

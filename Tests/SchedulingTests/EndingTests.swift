@@ -26,6 +26,21 @@ import Wire
         #expect(machine.report("a.service")?.exit == ProcessExit(code: 3, time: 0))
     }
 
+    @Test(arguments: [true, false])
+    mutating func aRemovalWaitsForTheReportOfAnEnd(hasArrived: Bool) throws {
+        machine.assign("a.service", seed)
+        machine.run("a.service")
+        exit(code: 0)
+        machine.assign("a.service", "", .gone)
+        let report = try #require(machine.report("a.service"))
+        #expect(report.exit != nil && machine.takeJobs() == ["start a.service"])
+        machine.reply(
+            .readReport("a.service"), .pairs(hasArrived ? [KeyValue(value: report.encoded)] : []))
+        #expect(machine.takeJobs() == (hasArrived ? ["stop a.service"] : []))
+        machine.wait(5)
+        #expect(machine.takeJobs() == (hasArrived ? [] : ["stop a.service"]))
+    }
+
     @Test(arguments: [false, true]) mutating func aShutdownEndsNoService(isJob: Bool) {
         machine.assign("a.service", isJob ? "[X-Martlet]\nJob=yes" : seed)
         machine.run("a.service", through: ["activating", "active", "deactivating", "inactive"])
@@ -46,5 +61,17 @@ import Wire
 
     @Test func aUnitInACrashLoopIsNotUp() {
         #expect(UnitReport(active: "active", crashLoopSince: 1).condition == .unwell)
+    }
+
+    @Test mutating func aUnitThatARestoreHasLostGoesOnIfItsStartCannotBeCancelled() {
+        machine.assign("a.service")
+        machine.fail("a.service", .unconfirmed)
+        machine.send(.store(.update(prefix: AgentHarness.prefix, .snapshot([]))))
+        machine.wait(20)
+        #expect(machine.takeJobs() == ["start a.service", "stop a.service"])
+        machine.fail("a.service", .unconfirmed)
+        machine.set("a.service", "activating", "active")
+        machine.wait(60)
+        #expect(machine.takeJobs() == [])
     }
 }

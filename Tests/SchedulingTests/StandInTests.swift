@@ -15,4 +15,16 @@ import Wire
         let stops = updates.map { core.unitsToStop(after: $0) }
         #expect(stops == [[], [], [], [], [], ["a.service"], []])
     }
+
+    @Test(arguments: ["no", "yes"])
+    func withoutTheStoreNoSecondCopyStartsOfWhatItHasStopped(overlap: String) {
+        var machine = AgentHarness()
+        machine.assign("a.service", "[Service]\n[X-Lifecycle]\nOverlap=\(overlap)")
+        machine.run("a.service")
+        _ = machine.takeJobs()
+        (machine.markers, machine.states) = ([], [:])
+        machine.restart(registers: false)
+        machine.wait(60)
+        #expect(machine.takeJobs() == (overlap == "yes" ? ["start a.service"] : []))
+    }
 }

@@ -306,6 +306,12 @@ package struct Reconciler: Equatable, Sendable {
         change(name) { $0.exitCode = exitCode }
     }
 
+    /// Whether a job, or a service with `Ends=`, has come to its end by itself.
+    package func hasEnded(_ name: String) -> Bool {
+        guard let entry = entries[name], entry.desired?.target == .running else { return false }
+        return entry.desired?.exitCode != nil || entry.finalExitCode != nil || entry.awaitsExitCode
+    }
+
     package func awaitsExitCode(of name: String) -> Bool { entries[name]?.awaitsExitCode == true }
 
     private mutating func updateDependents(of name: String, _ state: SystemdState) {
@@ -640,7 +646,13 @@ package struct Reconciler: Equatable, Sendable {
         // What is about to begin cannot be ended yet, and must not be forgotten.
         guard var entry = entries[name], !entry.isBusy else { return }
         guard entry.state.isRunning || !entry.isTurning else { return }
-        if entry.isStray, !entry.state.isRunning, !entry.awaitsJob { entry.desired?.target = nil }
+        if entry.isStray, !entry.state.isRunning, !entry.awaitsJob {
+            // If its start job runs before it is cancelled, it goes on like any stray unit.
+            guard !entry.mayHaveStartJob else {
+                return cancelStart(name, &entries[name]!, &actions)
+            }
+            entry.desired?.target = nil
+        }
         guard let desired = entry.desired else { return forget(name) }
         switch desired.target {
         case nil:

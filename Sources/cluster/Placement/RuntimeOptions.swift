@@ -9,7 +9,7 @@ package struct RuntimeOptions: Equatable, Sendable {
     package private(set) var isJob = false
     private var isOneshot = false
     /// It must not run on two machines at once.
-    private(set) var isSingleton = false
+    package private(set) var isSingleton = false
     /// It is a service with `Ends=`.
     private(set) var mayEnd = false
     package var secrets: [String] = []

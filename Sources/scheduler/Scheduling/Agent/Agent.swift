@@ -32,8 +32,8 @@ package struct Agent: Core {
     var up: Set<String> = []
     /// The assignments have been read from the store, or the wait for them has timed out.
     var hasAssignments = false
-    /// The units that must not start from their saved assignments.
-    var awaitingStore: Set<String> = []
+    /// The units that must not start from their saved assignments, and why.
+    var awaitingStore: [String: String] = [:]
     var nextPlan = Instant.never
     /// When this process learned of a restore, until the delay after that is over.
     var restoredAt: Instant?
@@ -140,9 +140,17 @@ package struct Agent: Core {
             reconciler.remember(
                 unit.name, unit.desired, installed: unit.installed, wasTransient: unit.wasTransient,
                 wasTaken: unit.wasStarted)
+            // The stand-in deletes the start marker of a unit that it stops.
+            if unit.installed != nil, unit.desired.isStarted, !unit.wasStarted,
+                reconciler.runtimeOptions(of: unit.name)?.isSingleton == true
+            {
+                awaitingStore[unit.name] = "it may have moved to another machine"
+            }
         }
-        awaitingStore = VolumeGroup.unitsWithStandby(
-            among: Dictionary(saved.map { ($0.name, $0.desired.text) }) { $1 })
+        let files = Dictionary(saved.map { ($0.name, $0.desired.text) }) { $1 }
+        for unit in VolumeGroup.unitsWithStandby(among: files) {
+            awaitingStore[unit] = "its standby copy may have been promoted"
+        }
         storeDeadline = now + Reconciler.storeTimeout
         connect()
         registration.attempt(at: now, &effects)
@@ -210,6 +218,7 @@ package struct Agent: Core {
         case .unlock(let unit): handleUnlock(unit)
         case .readSecret(let unit): handleSecret(reply, of: unit, at: now)
         case .pinImage(let unit): handlePin(reply, of: unit)
+        case .readReport(let unit): handleEndReport(reply, of: unit, at: now)
         case .deleteReport(let unit) where reply.failure == nil: deleteAssignment(unit)
         case .deleteReport(let unit), .deleteAssignment(let unit):
             if let failure = reply.failure { postponeRemoval(unit, failure, at: now) }

@@ -56,6 +56,7 @@ extension Agent {
         case unlock(String)
         case readSecret(String)
         case pinImage(String)
+        case readReport(String)
         case deleteReport(String)
         case deleteAssignment(String)
     }

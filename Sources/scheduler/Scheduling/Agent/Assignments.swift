@@ -15,10 +15,12 @@ struct Assignments {
     var retries: [(unit: String, due: Instant)] = []
     /// Removals that are confirmed when the unit's lock has been released.
     var awaitingUnlock: Set<String> = []
+    /// Orders to remove a unit that wait for the report of its end, and until when; see `EndReports`.
+    var awaitingEnd: [String: Instant] = [:]
     /// The highest mod revision of the assignments that have arrived.
     var revision: Int64 = 0
 
-    var nextRetry: Instant { retries.first?.due ?? .never }
+    var nextRetry: Instant { min(retries.first?.due ?? .never, awaitingEnd.values.min() ?? .never) }
 }
 
 extension Agent {
@@ -56,7 +58,7 @@ extension Agent {
         assignments.revision = pairs.map(\.modRevision).max() ?? 0
         for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
         for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
-        (hasAssignments, awaitingStore) = (true, [])
+        (hasAssignments, awaitingStore) = (true, [:])
     }
 
     private mutating func unitName(_ pair: KeyValue) -> String? {
@@ -68,6 +70,7 @@ extension Agent {
 
     private mutating func remove(_ name: String) {
         (assignments.unchecked[name], confinements.refusals[name]) = (nil, nil)
+        assignments.awaitingEnd[name] = nil
         if assignments.rejected.remove(name) != nil { publish(nil, of: name) }
         reconciler.missing(name)
     }
@@ -87,7 +90,11 @@ extension Agent {
                 "ignoring the assignment of '\(name)': its data is on an earlier machine of this name"
             )
         }
+        assignments.awaitingEnd[name] = nil
         guard !refuses(assignment, of: name) else { return }
+        if assignment.target == .gone, !isFromSnapshot, reconciler.hasEnded(name) {
+            return awaitEndReport(of: name)
+        }
         guard reconciler.runtimeOptions(of: name) == nil else {
             return setDesired(name, assignment, isFromSnapshot: isFromSnapshot)
         }
@@ -188,6 +195,9 @@ extension Agent {
         let ready = assignments.retries.prefix { $0.due <= now }.map(\.unit)
         assignments.retries.removeFirst(ready.count)
         for unit in ready { resumeRemoval(unit) }
+        for unit in assignments.awaitingEnd.filter({ $1 <= now }).keys.sorted() {
+            removeEnded(unit)
+        }
     }
 
     mutating func handleUnlock(_ unit: String) {

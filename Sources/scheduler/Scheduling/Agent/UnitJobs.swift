@@ -31,9 +31,8 @@ extension Agent {
     mutating func prepareStart(_ kind: SystemdJob.Kind, _ unit: String, at now: Instant) {
         let secrets = reconciler.runtimeOptions(of: unit)?.secrets ?? []
         jobs.forget(unit)
-        guard !awaitingStore.contains(unit) else {
-            return failStart(
-                unit, "waiting for the store: its standby copy may have been promoted", at: now)
+        if let reason = awaitingStore[unit] {
+            return failStart(unit, "waiting for the store: \(reason)", at: now)
         }
         continueStart(unit, UnitJobs.PendingStart(kind: kind, secrets: secrets[...]), at: now)
     }
