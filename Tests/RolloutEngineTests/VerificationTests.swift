@@ -69,8 +69,10 @@ import Wire
                 && !cluster.rollout.knownProblems.contains("unit/db.service"))
     }
 
-    @Test mutating func aUnitThatWasPendingBeforeIsJudgedWhereItStarts() throws {
+    @Test(arguments: [false, true])
+    mutating func aUnitThatWasOnlyPendingBeforeIsJudgedWhereItStarts(hasFailed: Bool) throws {
         cluster.run("db.service", on: [])
+        cluster.view.bans["db.service"] = hasFailed ? BanRecord(machines: ["m1"]) : nil
         cluster.view.apply(.verdict(of: "db.service", Verdict(reason: "no machine fits", since: 1)))
         try rebootCanary()
         cluster.set(trial.unit, on: "w")
@@ -78,19 +80,22 @@ import Wire
         cluster.view.apply(.verdict(of: "db.service", nil))
         cluster.set("db.service", on: "w", crashes: true)
         for _ in 0..<2 { cluster.advance(30) }
-        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "w", unit: "db.service"))
+        #expect(cluster.rollout.suspect?.unit == (hasFailed ? nil : "db.service"))
     }
 
     @Test(arguments: [false, true])
-    mutating func aMachineThatGotTheReleaseOtherwiseJudgesItToo(wasBroken: Bool) throws {
-        cluster.add("x")
-        cluster.view.updateRecords["x"]?.version = "2"
-        cluster.run("db.service", on: ["x"])
-        cluster.set("db.service", on: "x", crashes: wasBroken, isUp: !wasBroken)
+    mutating func aMachineThatJoinsWithTheReleaseJudgesItToo(wasThere: Bool) throws {
+        let join = { (cluster: inout Cluster) in
+            cluster.add("x")
+            cluster.view.updateRecords["x"]?.version = "2"
+            cluster.run("db.service", on: ["x"])
+        }
+        if wasThere { join(&cluster) }
         try rebootCanary()
+        join(&cluster)
         cluster.set("db.service", on: "x", crashes: true, isUp: false)
         for _ in 0..<2 { cluster.advance(30) }
-        #expect(cluster.rollout.suspect?.machine == (wasBroken ? nil : "x"))
+        #expect(cluster.rollout.suspect?.machine == (wasThere ? nil : "x"))
     }
 
     @Test mutating func anApplicationThatKeepsMovingAwayFromItsCrashesIsNotSoaked() throws {

@@ -25,7 +25,7 @@ extension RolloutController {
         let conditions = UnitConditions(cluster)
         let passing = findings.baseline.filter { isStale || isRecovering($0, conditions) }
         let starting = (findings.transitions + passing).first {
-            $0.isOfApplication && !findings.isOwn($0.machine)
+            $0.isOfApplication && !findings.isOnChanged($0)
         }
         guard time < end, let starting else { return true }
         if rollout.phase == .running { report(waitingFor: findings.describe(starting), until: end) }
@@ -48,20 +48,17 @@ extension RolloutController {
         }
     }
 
-    /// Problems on the machines that this rollout has changed are never accepted.
+    /// Problems on changed machines are never accepted.
     mutating func takeBaseline() {
         let findings = findings
-        rollout.knownProblems +=
-            findings.baseline.filter { !findings.isOwn($0.machine) }.map(\.knownID)
-        rollout.knownProblems += cluster.banList.filter { !findings.isOwn($0.machine) }.map(\.id)
+        let bans = cluster.banList.filter { !findings.changed.contains($0.machine) }
+        // A unit that waits because it has failed everywhere is broken.
+        let failed = Set(bans.map(\.unit))
+        rollout.knownProblems += findings.baseline.filter { !findings.isOnChanged($0) }.map {
+            failed.contains($0.subject.name) ? $0.id : $0.knownID
+        }
+        rollout.knownProblems += bans.map(\.id) + findings.ahead
         rollout.knownProblems = rollout.knownProblems.withoutRepeats
         (rollout.hasBaseline, cachedFindings) = (true, nil)
-    }
-}
-
-extension Findings {
-    /// Whether this rollout has changed the machine.
-    fileprivate func isOwn(_ machine: String?) -> Bool {
-        machine.map { changed.contains($0) && !unlisted.contains($0) } ?? false
     }
 }

@@ -16,8 +16,8 @@ struct Findings {
     let present: Set<String>
     /// The machines that have what is rolled out.
     let changed: Set<String>
-    /// Those of them that did not get it from this rollout, such as one that was reset into the release.
-    let unlisted: Set<String>
+    /// For the known problems: an ID for each machine that has the release, and is not in the rollout.
+    let ahead: [String]
     /// The applications that have an unfinished rolling update, which may be what breaks them.
     let updating: Set<String>
 
@@ -37,14 +37,12 @@ struct Findings {
         let isNew = { (problem: Problem) in
             problem.isRelevant && known.isDisjoint(with: [problem.id, problem.knownID])
         }
-        let released = cluster.updateRecords.filter {
-            rollout.kind == .release && $1.version == rollout.version
-        }
-        // An automatic rollout skips every machine that it need not change.
-        let ignored = rollout.automatic == nil ? rollout.skipped : []
-        unlisted = Set(released.keys).subtracting(rollout.machines.map(\.name) + ignored)
-        changed = unlisted.union(
-            rollout.machines.filter { rollout.hasChanged($0, in: cluster) }.map(\.name))
+        // One that gets the release after the baseline, as by a reset, judges it too.
+        let (unlisted, id) = (rollout.unlisted(in: cluster), { (name: String) in "ahead/\(name)" })
+        ahead = unlisted.map(id)
+        changed = Set(
+            rollout.machines.filter { rollout.hasChanged($0, in: cluster) }.map(\.name)
+                + unlisted.filter { rollout.hasBaseline && !known.contains(id($0)) })
         let suspects = changed.union(rollout.suspect.map { [$0.machine] } ?? [])
         problems = all.problems.filter(isNew).map { cluster.locating($0, among: suspects) }
         transitions = all.transitions.filter(isNew).map { cluster.locating($0, among: suspects) }
@@ -53,7 +51,7 @@ struct Findings {
             + all.transitions.filter(\.isOfApplication)
         present = Set(
             (all.problems + all.transitions).flatMap { [$0.id, $0.knownID] }
-                + cluster.banList.map(\.id))
+                + cluster.banList.map(\.id) + ahead)
         updating = Set(
             cluster.rollingUpdates.keys.filter { cluster.unfinishedUpdate(of: $0) != nil }.map(
                 \.application))
@@ -117,6 +115,16 @@ extension Problem {
 extension String {
     /// Of a unit: its template, or else itself.
     var application: String { templateName ?? self }
+}
+
+extension ReleaseRollout {
+    /// The other machines that run its release, but for those that an operator has skipped.
+    fileprivate func unlisted(in cluster: ClusterView) -> [String] {
+        guard kind == .release else { return [] }
+        let released = cluster.updateRecords.filter { $1.version == version }.keys
+        return Set(released).subtracting(machines.map(\.name) + (automatic == nil ? skipped : []))
+            .sorted()
+    }
 }
 
 extension RolloutTrial {
