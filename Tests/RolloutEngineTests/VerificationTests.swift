@@ -257,6 +257,17 @@ import Wire
         #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
     }
 
+    @Test mutating func aUnitWhoseStartIsWithheldIsNotTakenForBroken() throws {
+        cluster.run("db.service", on: ["m1"])
+        let report = UnitReport(active: "inactive", since: 1, trouble: "waiting for its copy")
+        cluster.view.apply(.report(of: "db.service", on: "m1", report))
+        try cluster.start()
+        cluster.advance()
+        #expect(cluster.advance(60).hasSuffix("waiting for its copy"))
+        cluster.set("db.service", on: "m1")
+        #expect(cluster.beginWave() == ["w"] && cluster.rollout.knownProblems == [])
+    }
+
     @Test mutating func aUnitThatHasJustBeenRepairedIsNotTakenForBroken() throws {
         cluster.run("db.service", on: ["m1"])
         var report = cluster.view.locations["db.service"]?.first?.report

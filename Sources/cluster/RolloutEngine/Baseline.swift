@@ -40,9 +40,14 @@ extension RolloutController {
         return cluster.projects[project]?.isChangingUnits == true ? project : nil
     }
 
-    /// A crash loop stays listed for a moment after its repair.
+    /// A crash loop stays listed for a moment after its repair. A start that is only withheld, as
+    /// after a restore of the store, is reported as a failure that is not final.
     private func isRecovering(_ problem: Problem, _ conditions: UnitConditions) -> Bool {
-        guard problem.kind == .crashLoop, let unit = problem.unit else { return false }
+        guard let unit = problem.unit else { return false }
+        if problem.kind == .unitFailed {
+            return cluster.currentLocations(unit).contains { $0.report?.hopeless == false }
+        }
+        guard problem.kind == .crashLoop else { return false }
         return cluster.currentLocations(unit).contains {
             $0.report?.isActive == true || conditions.condition(of: unit, $0) == .starting
         }
