@@ -135,6 +135,19 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
             ])
     }
 
+    @Test(arguments: [false, true], [false, true])
+    mutating func aRenamedServiceDoesNotBringAKeyBack(wasDefault: Bool, isDefault: Bool) throws {
+        let outside = shop.outside
+        shop.outside = wasDefault ? [] : outside
+        try shop.up(["web": "Environment=KEY=leaked"])
+        shop.outside = outside
+        try shop.up(["web": "Environment=KEY=rotated"])
+        shop.outside = isDefault ? [] : outside
+        let losses = try shop.plan(["site": "Environment=KEY=leaked"]).losses
+        #expect(losses.count == 1 && losses[0].contains("'KEY'"))
+        #expect(try shop.plan(["site": "Environment=KEY=other"]).losses == [])
+    }
+
     @Test mutating func aPolicyBelongsToTheVolumeAndNotToAService() throws {
         try shop.up(["db": data + "Standby=1m", "dump": data])
         #expect(try shop.up(["db": data, "dump": data + "Standby=1m"]) == [])

@@ -16,6 +16,18 @@ extension DeploymentPlan {
             + replacedSecrets.returning(
                 uses(new), after: uses(old), others: digestsOfHistory(old, new)
             ).returnPhrases + plainValues(in: new, after: old)
+            + plainReturns(in: new, after: old).returnPhrases
+    }
+
+    /// A new or renamed service may have a replaced value as a variable's default.
+    private func plainReturns(in new: [ServiceUnit], after old: [ServiceUnit]) -> [SecretUse] {
+        let (present, replaced) = (Set(old.map(\.service)), replacedSecrets)
+        let added = new.filter {
+            !present.contains($0.service) && replaced.formerSecrets(of: $0).isEmpty
+        }
+        guard !added.isEmpty else { return [] }
+        return replaced.returning(
+            SecretUse.plain(of: added), after: uses(old) + SecretUse.plain(of: old), others: [])
     }
 
     /// A checkout without the `.env` has a variable's default, which may be the key that was replaced.
@@ -44,7 +56,11 @@ extension DeploymentPlan {
     var replacedSecretsWrite: GuardedWrite? {
         guard !secrets.stored.isEmpty, record.origin?.verb != .rollback else { return nil }
         var next = replacedSecrets
-        next.add(ReplacedSecrets.replaced(uses(presentUnits), by: uses(units(\.wanted))))
+        let (old, wanted) = (presentUnits, uses(units(\.wanted)))
+        // A default counts once a secret value has replaced it.
+        let places = Set(wanted.map(\.place))
+        let defaults = SecretUse.plain(of: old).filter { places.contains($0.place) }
+        next.add(ReplacedSecrets.replaced(uses(old) + defaults, by: wanted))
         guard next != replacedSecrets else { return nil }
         let key = keys.secret(ReplacedSecrets.name)
         return GuardedWrite(key: key, operation: .put(key, next.encoded))

@@ -33,6 +33,15 @@ struct SecretUse {
         return String(name[..<dot])
     }
 
+    /// The variables whose values are in the units' files.
+    static func plain(of units: [ServiceUnit]) -> [SecretUse] {
+        units.flatMap { unit in
+            PlainVariables(unit.text).values.sorted { $0.key < $1.key }.map {
+                SecretUse(service: unit.service, title: title(ofVariable: $0.key), value: $0.value)
+            }
+        }
+    }
+
     /// `values` are the namespace's secrets.
     static func all(of units: [ServiceUnit], _ values: [String: [UInt8]]) -> [SecretUse] {
         units.flatMap { unit -> [SecretUse] in
