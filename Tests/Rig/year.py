@@ -33,11 +33,15 @@ PAGES, ROWS = Ledger(rig_folder() / "pages.jsonl"), Ledger(rig_folder() / "rows.
 MIB = 1 << 20
 
 # What may grow, by how much at most, and where the manual says so.
+# A member's newest six backups, and one for each of six hours and of the day before: backups.md.
+RETAINED_BACKUPS = 6 + 6 + 1
 RETAINED_KEYS = {
     # The last 10,000 events: dashboard.md.
     "events": 10_000 * 400,
     # The hashes of replaced secrets: compose.md. The keys of the staging copy's certificates: certificates.md.
     "secrets": 64 * 1024 + 3 * 2560,
+    # Each member's list of its backups, and each machine's recent outages: backups.md, health.md.
+    "health": 3 * (RETAINED_BACKUPS * 100 + 512),
     # Images, for an hour after their version has left the history: images.md.
     "pushed": DEPLOYMENTS * 1024,
 }
@@ -52,8 +56,6 @@ RETAINED_FILES = {
     "var/lib/martlet/scheduler/.blobs": DEPLOYMENTS * 16 * 1024 + 3 * MIB,
     # The bundles of two releases: updates.md.
     "var/lib/martlet/update/bundles": 2 * 140 * MIB,
-    # The newest six backups of the store, and one for each of six hours: backups.md. Each has all revisions.
-    "var/lib/martlet/backups": 12 * 8 * MIB,
     # A day of points: logs.md.
     "var/lib/martlet/scheduler/.usage": 4 * MIB,
     # The access log and the journal: requests.md, resources.md.
@@ -67,8 +69,8 @@ OUTLASTS_DOWN = re.compile(
     r"pushed/|network/plan/services/|volumes/\w+:\+operation\."
     r"|secrets/\.ingress/|network/ingress/(certificates|orders|renewals)/"
 )
-# The flight recorder, the WAL for lagging members, and the writes between checkpoints: store.md.
-RETAINED_BY_A_MEMBER = (16 + 16 + 20) * MIB
+# A member's buffers fill up to a level that does not depend on the size of the store: store.md.
+RETAINED_BY_A_MEMBER = 64 * MIB
 
 
 class Year:
@@ -224,13 +226,20 @@ def measure():
         for unit, size in footprint.memory(name).items():
             sizes["memory", f"{name} {unit}"] = size
         for path, size in footprint.files(name).items():
-            folder = next((each for each in RETAINED_FILES if path.startswith(each)), "the rest")
-            sizes["files", f"{name} {folder}"] += size
+            if path.startswith("var/lib/martlet/backups/") and path.endswith(".backup"):
+                sizes["backups", name] += 1
+            elif folder := next((each for each in RETAINED_FILES if path.startswith(each)), None):
+                sizes["files", f"{name} {folder}"] += size
+            else:
+                # A unit takes its files along when it moves.
+                sizes["files", "the rest of all machines"] += size
     return sizes
 
 
 def allowance(kind, name, before):
     """What may be added to a size. Beyond retention, that is what differs between two readings."""
+    if kind == "backups":
+        return RETAINED_BACKUPS - before
     if kind == "keys":
         return RETAINED_KEYS.get(name, before // 10 + 2048)
     if kind == "files":
@@ -274,7 +283,7 @@ def test_in_the_rest_of_the_year_nothing_grows_beyond_its_retention():
     grown = []
     for (kind, name), size in sorted(measure().items()):
         before = year.first_footprint[kind, name]
-        print(f"{kind} of {name}: {before:,} bytes after {FIRST} deployments, {size:,} after {year.count}")
+        print(f"{kind} of {name}: {before:,} after {FIRST} deployments, {size:,} after {year.count}")
         if size > before + allowance(kind, name, before):
             grown.append((kind, name, before, size))
     assert not grown, grown
