@@ -122,6 +122,17 @@ struct MachineNotesTests {
         #expect(bench.problems.contains { $0.contains("no machine of the cluster has them") })
     }
 
+    @Test func aDivergedCopyIsNotPromotedBeforeItsMachineHasFoundIt() throws {
+        let copy = VolumeCopy(
+            id: 1, role: .diverged, data: try bench.request.single, machine: "m2", machineID: "m2",
+            cluster: bench.cluster)
+        bench.put(copy)
+        bench.missing = [copy.id]
+        bench.submit(try bench.request.promote(from: "m2").0)
+        bench.run()
+        #expect(bench.home == "m1" && bench.last?.reason.contains("replaced or deleted") == true)
+    }
+
     @Test func aMachineDeletesNothingBeforeItsNotesAreRecalled() throws {
         empty()
         bench.restore(VolumeTransfers())

@@ -53,14 +53,14 @@ struct MachineNotes {
     /// The new notes of those machines whose own are outdated. An earlier release keeps none.
     var updates: [String: VolumeNotes] {
         let wanted = wanted
-        let existing = Set(draft.transfers.copies.filter { $0.role != .discarded }.map(\.id))
+        let copies = draft.transfers.copies + wanted.values.flatMap(\.copies)
+        let existing = Set(copies.filter { $0.role != .discarded }.map(\.id))
         var updates: [String: VolumeNotes] = [:]
         for name in draft.view.machines.keys.sorted() where !draft.unrecalled.contains(name) {
             guard let ledger = draft.view.machines[name]?.ledger else { continue }
             var notes = wanted[name] ?? blank
             // The IDs of the last copies that are gone stay, as a backup may still have their records.
-            let present = existing.union(notes.copies.map(\.id))
-            let gone = (ledger.notes?.copies ?? []).map(\.id).filter { !present.contains($0) }
+            let gone = (ledger.notes?.copies ?? []).map(\.id).filter { !existing.contains($0) }
             notes.copies += gone.prefix(Limits.goneCopies).map {
                 VolumeCopy(id: $0, role: .discarded)
             }

@@ -170,7 +170,7 @@ struct OperationSteps {
             return draft.change(operation) { $0.reason = "another operation is \(other.activity)" }
         }
         if let reason = absentMachine(operation) ?? doubt(operation) ?? missingGeneration(operation)
-            ?? unsettledCopy(operation)
+            ?? unsettledCopy(operation) ?? unconfirmedCopy(operation)
         {
             guard waited < Limits.machine else { return fail(operation, reason) }
             return draft.change(operation) { $0.reason = reason }
@@ -224,6 +224,15 @@ struct OperationSteps {
             "'\($0.machine)' has not put away an earlier copy"
                 + ($0.failure.isEmpty ? "" : ": \($0.failure)")
         }
+    }
+
+    /// A diverged copy may be empty, which only its machine's search shows.
+    private func unconfirmedCopy(_ operation: VolumeOperation) -> String? {
+        guard operation.kind == .promote, let copy = promoted(by: operation), draft.isSought(copy)
+        else { return nil }
+        let report = draft.work.report(copy.taskName(.find), by: copy.machine)
+        return report?.done == true || report?.failure.isEmpty == false
+            ? nil : "'\(copy.machine)' has yet to find its copy"
     }
 
     private func follow(_ operation: VolumeOperation) {
