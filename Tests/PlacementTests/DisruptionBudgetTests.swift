@@ -122,7 +122,9 @@ import UnitFiles
         #expect(restarts == 1, "\(decisions)")
     }
 
-    @Test func aMoveThatIsCalledOffFreesNoRoom() throws {
+    /// With version 0, the unit still runs the process of an earlier file.
+    @Test(arguments: [1, 0] as [UInt64])
+    func aMoveThatIsCalledOffFreesNoRoom(version: UInt64) throws {
         var harness = PlacementHarness()
         harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
         try harness.want("a", "Memory=1G")
@@ -133,6 +135,7 @@ import UnitFiles
         try #require(
             harness.placement.plan(at: harness.now).contains(.assign("a.service", to: "m2")))
         harness.machine("m1", labels: ["disk=ssd"], memory: 2 << 30)
+        harness.placement.heard(try UnitName("a"), on: "m1", .up, version: version)
         try harness.want("b", "Memory=2G\nMachineMetadata=disk=ssd", revision: 2)
         let decisions = harness.placement.plan(at: harness.now)
         #expect(decisions.contains(.release("a.service", from: "m2")))

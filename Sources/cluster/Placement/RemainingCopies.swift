@@ -20,11 +20,13 @@ enum RemainingCopies {
         }?.host
     }
 
-    /// Whether the reason for its move is gone, so that its turn in this plan will call the move off.
+    /// Whether the reason for its move is gone, so that its turn in this plan may call the move off.
     static func mayStay(_ job: Int, on host: Int, in placement: inout Placement) -> Bool {
         let assignment = placement.jobs[job].assignments[on: host]!
+        let isCurrent = assignment.assigned?.revision == placement.jobs[job].revision
         return placement.jobs[job].isDirty && placement.jobs[job].target != nil
             && assignment.isAssigned && assignment.kind == placement.jobs[job].kind
-            && placement.isSteady(job, assignment) && placement.obstacle(job, host) == nil
+            && (isCurrent || placement.isSteady(job, assignment))
+            && placement.obstacle(job, host) == nil
     }
 }
