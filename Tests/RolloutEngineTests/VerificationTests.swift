@@ -98,7 +98,9 @@ import Wire
         #expect(cluster.rollout.suspect?.machine == (wasThere ? nil : "x"))
     }
 
-    @Test mutating func anApplicationThatKeepsMovingAwayFromItsCrashesIsNotSoaked() throws {
+    @Test(arguments: [false, true])
+    mutating func anApplicationThatKeepsMovingAwayFromItsCrashesIsNotSoaked(isOld: Bool) throws {
+        if isOld { cluster.view.bans["late.service"] = BanRecord(machines: ["m2"]) }
         try cluster.start()
         cluster.advance()
         for (index, machine) in cluster.rollout.machines.enumerated() {
@@ -111,7 +113,9 @@ import Wire
         report?.since = (cluster.time + 170) * 1_000_000_000
         cluster.view.apply(.report(of: "late.service", on: "w", report))
         cluster.advance(180)
-        #expect(cluster.rollout.suspect == RolloutSuspect(machine: "m2", unit: "late.service"))
+        let suspect = RolloutSuspect(machine: "m2", unit: "late.service")
+        #expect(cluster.rollout.suspect == (isOld ? nil : suspect))
+        #expect((cluster.rollout.phase == .finished) == isOld)
     }
 
     @Test mutating func anApplicationMustStayHealthyOnTheCanary() throws {

@@ -279,6 +279,7 @@ extension RolloutController {
         // Each move away from a crash loop ends the symptom before it has lasted.
         let ban = cluster.banList.first {
             $0.unit.application == last.key && changed.contains($0.machine)
+                && !known.contains($0.id)
         }
         guard let ban, time < last.value / 1_000_000_000 + soak else { return true }
         blame(ban: ban)
