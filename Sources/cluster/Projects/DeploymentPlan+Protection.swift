@@ -10,38 +10,36 @@ extension DeploymentPlan {
     /// volume 'shop_data'". That takes the operator's confirmation.
     package var losses: [String] {
         guard !writes.isEmpty else { return [] }
-        let (old, new) = (presentUnits, units(\.wanted))
+        let (old, new, replaced) = (presentUnits, units(\.wanted), replacedSecrets)
         return VolumePolicies(old).losses(to: VolumePolicies(new), existing: existing)
             + DomainAccess(old).losses(to: DomainAccess(new))
-            + replacedSecrets.returning(
-                uses(new), after: uses(old), others: digestsOfHistory(old, new)
-            ).returnPhrases + plainValues(in: new, after: old)
-            + plainReturns(in: new, after: old).returnPhrases
-    }
-
-    /// A new or renamed service may have a replaced value as a variable's default.
-    private func plainReturns(in new: [ServiceUnit], after old: [ServiceUnit]) -> [SecretUse] {
-        let (present, replaced) = (Set(old.map(\.service)), replacedSecrets)
-        let added = new.filter {
-            !present.contains($0.service) && replaced.formerSecrets(of: $0).isEmpty
-        }
-        guard !added.isEmpty else { return [] }
-        return replaced.returning(
-            SecretUse.plain(of: added), after: uses(old) + SecretUse.plain(of: old), others: [])
+            + replaced.returning(uses(new), after: uses(old), others: digestsOfHistory(old, new))
+            .returnPhrases + plainValues(in: new, after: old, replaced)
     }
 
     /// A checkout without the `.env` has a variable's default, which may be the key that was replaced.
-    private func plainValues(in new: [ServiceUnit], after old: [ServiceUnit]) -> [String] {
+    /// A service with a new name has no secret variable to compare with, so there the value decides.
+    private func plainValues(
+        in new: [ServiceUnit], after old: [ServiceUnit], _ replaced: ReplacedSecrets
+    ) -> [String] {
         let present = Dictionary(old.map { ($0.service, $0) }) { first, _ in first }
-        let replaced = replacedSecrets
-        return new.compactMap { unit in
+        var (phrases, added) = ([String](), [ServiceUnit]())
+        for unit in new {
             let names =
                 present[unit.service].map(unit.plainVariables(secretIn:))
                 ?? replaced.formerSecrets(of: unit)
-            guard !names.isEmpty else { return nil }
-            let list = names.map { "'\($0)'" }.abridged
-            return "replaces the secret value of \(list) in '\(unit.service)' with a plain one"
+            if !names.isEmpty {
+                let list = names.map { "'\($0)'" }.abridged
+                phrases.append(
+                    "replaces the secret value of \(list) in '\(unit.service)' with a plain one")
+            } else if present[unit.service] == nil {
+                added.append(unit)
+            }
         }
+        guard !added.isEmpty else { return phrases }
+        let inUse = uses(old) + SecretUse.plain(of: old)
+        return phrases
+            + replaced.returning(SecretUse.plain(of: added), after: inUse, others: []).returnPhrases
     }
 
     /// The same for the new restrictions and secrets that go again if the deployment fails. They may be
