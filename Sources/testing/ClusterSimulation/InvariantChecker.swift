@@ -27,7 +27,8 @@ struct InvariantChecker {
     func willStop(_ world: World, _ node: Node, _ name: String) {
         guard let unit = node.systemd.units[name], unit.isRunning, unit.isAcknowledged,
             unit.fact.active != "deactivating", unit.fact.sub != "auto-restart-queued",
-            let order = unit.order, !order.text.contains("Exclusive=yes")
+            let order = unit.order,
+            world.unitSpec(order.text, of: world.unitName(name))?.isExclusive != true
         else { return }
         let key = SystemKeys.assignments + Array("\(node.name)/\(name)".utf8)
         let words = world.store.changes.filter { $0.key == key }.compactMap { change in
