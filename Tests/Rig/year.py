@@ -280,8 +280,10 @@ def test_replicas_return_to_a_drained_machine():
 @needs(test_deployments_and_rollbacks_keep_every_protection)
 def test_in_the_rest_of_the_year_nothing_grows_beyond_its_retention():
     live_until(DEPLOYMENTS)
-    grown = []
-    for (kind, name), size in sorted(measure().items()):
+    grown, sizes = [], measure()
+    # Deployments have reloaded systemd all the time since the last reboots.
+    assert not IS_SOAK or all(sizes["backups", name] for name in machines()), sizes
+    for (kind, name), size in sorted(sizes.items()):
         before = year.first_footprint[kind, name]
         print(f"{kind} of {name}: {before:,} after {FIRST} deployments, {size:,} after {year.count}")
         if size > before + allowance(kind, name, before):
