@@ -161,7 +161,7 @@ final class SimulatedDatabase {
         if operation.needsLostSource { checkIsNewest(target.disk.current, chosenBy: "a promotion") }
         if operation.automatic { checkAutomaticPromotion(of: target.disk.current) }
         choose(target)
-        lockHolder = writers.first { $0.name == operation.source }
+        lockHolder = world.nodes.first { $0.name == operation.source && runs(on: $0) }
         replacements.append((operation.id, world.store.cluster))
     }
 
