@@ -154,9 +154,10 @@ def remove(name):
 def test_a_deleted_user_is_refused_even_if_the_name_returns():
     stem = add_user("alice")
     assert len(accepting(stem)) == 6
-    watch_with(stem, "alice")
-    operator("store", "user", "delete", "alice", "--yes")
+    # A running command would read the new user's credentials, if they appeared in the place of its own.
     node("n3", "sh", "-c", f"mv {stem}.crt /run/alice.crt; mv {stem}.key /run/alice.key")
+    watch_with("/run/alice", "alice")
+    operator("store", "user", "delete", "alice", "--yes")
     add_user("alice")
     assert_cut_off("/run/alice", "alice")
     operator("store", "put", "a", "1", *credentials(stem))
