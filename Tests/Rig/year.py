@@ -20,7 +20,7 @@ from application import SOURCE, Ledger, machines
 from image_archives import builder_environment
 from image_nodes import main, needs, rig, until
 from nodes import IS_SOAK, rig_folder
-from releases import FOLDER, bundle, cluster, martlet, query
+from releases import FOLDER, bundle, cluster, martlet, query, sh
 from volume_copies import rows
 from year_project import NAMED, REPLICAS, Protections
 
@@ -292,7 +292,25 @@ def test_in_the_rest_of_the_year_nothing_grows_beyond_its_retention():
 
 
 @needs(test_deployments_and_rollbacks_keep_every_protection)
+def test_reloads_of_systemd_do_not_put_off_the_first_backup():
+    def timer(key):
+        path = "/org/freedesktop/systemd1/unit/martlet_2dbackup_2etimer"
+        words = f"org.freedesktop.systemd1 {path} org.freedesktop.systemd1.Timer {key}"
+        return json.loads(sh("n1", f"busctl --json=short get-property {words}"))["data"]
+
+    def deadlines():
+        sh("n1", "systemctl daemon-reload")
+        return {due for _, _, due in timer("TimersMonotonic") if due}
+
+    assert deadlines() & deadlines() or timer("LastTriggerUSecMonotonic")
+
+
+@needs(test_deployments_and_rollbacks_keep_every_protection)
 def test_down_ends_and_leaves_nothing():
+    # Whether the timer has run a backup of the volume yet depends on the host's speed. It fails for lack of a target.
+    for name in machines():
+        sh(name, "systemctl start martlet-backup-volumes")
+    until("the attempt is recorded", lambda: any("+backup." in key for key in footprint.system_keys()))
     compose("down", "--volumes", "--yes", "--timeout", "5m")
 
     def leftovers():

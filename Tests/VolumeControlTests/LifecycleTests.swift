@@ -68,6 +68,17 @@ struct VolumeLifecycleTests {
         #expect(units(of: "a") == [] && !bench.copies.contains("discarded m3"))
     }
 
+    @Test func theLastBackupOfARemovedVolumeIsNoProblem() throws {
+        try create("a", on: "m3")
+        let (images, kept) = (VolumeSet(), try bench.request.single)
+        let data = try #require(bench.view.volumes?.first { $0.name == "a" }).data
+        for each in [images, kept, data] { bench.put(VolumeBackup(data: each, failure: "denied")) }
+        bench.run()
+        try #require(bench.view.volumeTransfers.backups.count == 3 && bench.problems.count == 2)
+        try remove("a")
+        #expect(Set(bench.view.volumeTransfers.backups.map(\.contents.id)) == [images.id, kept.id])
+    }
+
     @Test func onlyACopyThatNoUnitUsesIsRemoved() throws {
         var stray = bench.view.machines["m1"]
         stray?.id = "m3"

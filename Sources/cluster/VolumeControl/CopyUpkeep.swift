@@ -9,6 +9,7 @@ struct CopyUpkeep {
 
     func run() {
         releasePlaceholders()
+        forgetBackupsOfRemovedVolumes()
         for copy in draft.transfers.copies {
             if let machine = draft.view.machines[copy.machine], machine.id != copy.machineID {
                 release(copy)
@@ -32,6 +33,19 @@ struct CopyUpkeep {
             draft.change(copy) {
                 ($0.role, $0.imageFailure) = (role, draft.work.imageFailure(for: copy))
             }
+        }
+    }
+
+    /// The backups stay in the target. The record of the last attempt would be a problem without a cure.
+    private func forgetBackupsOfRemovedVolumes() {
+        guard let records = draft.view.volumes else { return }
+        let namespaces = Dictionary(grouping: records, by: \.namespace)
+        for backup in draft.transfers.backups where draft.hasRoom {
+            let data = backup.contents
+            guard !data.volumes.isEmpty,
+                namespaces[data.namespace]?.contains(where: data.contains) != true
+            else { continue }
+            draft.delete(backup)
         }
     }
 
