@@ -213,7 +213,7 @@ package final class CommandContext {
                 : "Try 'martlet status' with another --host"
         case .refused(let error, _):
             switch error.code {
-            case .noLeader: return "Try 'martlet status'"
+            case .noLeader, .deadlineExceeded: return "Try 'martlet status'"
             case .noSpace: return "To free space, delete keys and run 'martlet store compact'"
             case .leaseNotFound: return "Try 'martlet store lease list'"
             case .memberNotFound: return "Try 'martlet store member list'"
