@@ -10,16 +10,17 @@ struct InvariantChecker {
     /// Called when a unit changes state.
     func changed(_ world: World, _ node: Node, _ name: String, _ old: SimulatedSystemd.Unit) {
         let unit = node.systemd.units[name]!
-        guard unit.isRunning, !old.isRunning, unit.running?.contains("Exclusive=yes") == true else {
-            return
-        }
+        guard unit.isRunning, !old.isRunning, isExclusive(unit.running, name, world) else { return }
         // A copy with a non-exclusive unit file may run elsewhere: nothing stops it on a
         // partitioned machine.
         let places = world.nodes.filter {
-            $0.systemd.units[name]?.running?.contains("Exclusive=yes") == true
-                && !$0.isSilenced(name)
+            isExclusive($0.systemd.units[name]?.running, name, world) && !$0.isSilenced(name)
         }.map(\.name)
         if places.count > 1 { world.fail("exclusive '\(name)' runs on \(places)") }
+    }
+
+    private func isExclusive(_ text: String?, _ name: String, _ world: World) -> Bool {
+        text.flatMap { world.unitSpec($0, of: world.unitName(name)) }?.isExclusive == true
     }
 
     /// Called before systemd stops or restarts a unit. Its assignment must have changed since it
@@ -27,8 +28,7 @@ struct InvariantChecker {
     func willStop(_ world: World, _ node: Node, _ name: String) {
         guard let unit = node.systemd.units[name], unit.isRunning, unit.isAcknowledged,
             unit.fact.active != "deactivating", unit.fact.sub != "auto-restart-queued",
-            let order = unit.order,
-            world.unitSpec(order.text, of: world.unitName(name))?.isExclusive != true
+            let order = unit.order, !isExclusive(order.text, name, world)
         else { return }
         let key = SystemKeys.assignments + Array("\(node.name)/\(name)".utf8)
         let words = world.store.changes.filter { $0.key == key }.compactMap { change in
