@@ -11,7 +11,7 @@ import json
 import re
 import sys
 
-from api_cases import SUITES, revision, v2_auth, v2_auth_ready
+from api_cases import SUITES, revision, v2_auth
 from servers import Etcd, Martlet, b64, running, until
 
 # The differences that stay: (pattern for "METHOD TARGET BODY", the parts that may differ, why).
@@ -94,7 +94,6 @@ def without_indexes(value):
 
 
 def record(suite, server):
-    v2_auth_ready(server)
     base = revision(server)
     adjust = without_indexes if suite is v2_auth else lambda response: response
     return [(request, adjust(observe(server, request, base))) for request in suite(server)]

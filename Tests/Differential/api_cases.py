@@ -3,7 +3,7 @@
 import json
 import typing
 
-from servers import b64, basic, until
+from servers import b64, basic
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 JSON = {"Content-Type": "application/json"}
@@ -294,11 +294,6 @@ def v2_auth(server):
     yield Request("GET", "/v2/keys/open")
     yield Request("DELETE", "/v2/auth/enable", None, root)
     yield Request("GET", "/v2/keys/open")
-
-
-def v2_auth_ready(server):
-    """etcd refuses /v2/auth until its members have agreed on a version."""
-    until("/v2/auth is served", lambda: server.request("GET", "/v2/auth/enable")[0] == 200)
 
 
 SUITES = [paths, forms, members, keys, leases, v3_auth, v2_auth]

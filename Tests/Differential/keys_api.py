@@ -17,6 +17,7 @@ import sys
 import tempfile
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "Python"))
+from etcd_version import has_cluster_version  # noqa: E402
 from harness import until  # noqa: E402
 from loopback_ports import free_ports  # noqa: E402
 
@@ -56,6 +57,7 @@ class Servers:
                 **quiet)]
         for port in self.ports:
             until(f"port {port} answers", lambda: self.answers(port))
+        until("etcd has its cluster version", lambda: has_cluster_version(client))
 
     def answers(self, port):
         """Whether it takes writes; this one is refused for its path, so that it counts for nothing."""

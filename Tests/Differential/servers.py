@@ -13,6 +13,7 @@ import tempfile
 from keys_api import free_ports
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+from etcd_version import has_cluster_version  # noqa: E402
 from harness import PATIENCE, until  # noqa: E402
 from martlet_client import Client  # noqa: E402
 
@@ -89,6 +90,9 @@ class Etcd(Server):
                    "--heartbeat-interval", "20", "--election-timeout", "200", "--strict-reconfig-check=false",
                    "--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers,
                    "--initial-advertise-peer-urls", peers, "--initial-cluster", f"default={peers}")
+
+    def is_ready(self):
+        return super().is_ready() and has_cluster_version(self.port)
 
 
 class Martlet(Server):

@@ -10,6 +10,7 @@ import shlex
 import subprocess
 import sys
 
+from etcd_version import has_cluster_version
 from harness import until
 from processes import BINARIES, main, run
 
@@ -62,7 +63,7 @@ def test_the_v2_commands_match(processes):
         url = f"http://127.0.0.1:{port}"
         flags = ["--listen-client-urls", url, "--advertise-client-urls", url, "--enable-v2", "--name", f"e{port}"]
         processes.start(f"e{port}", ETCD / "etcd", *flags, "--listen-peer-urls", f"http://127.0.0.1:{port + 1}")
-        until("etcd answers", lambda port=port, program=program: etcdctl(program, port, "ls")[0] == 0)
+        until("etcd has its cluster version", lambda port=port: has_cluster_version(port))
     lines = COMMANDS.strip().splitlines()
     results = [(line, *(etcdctl(program, port, line) for port, program in sides.items())) for line in lines]
     differences = [(line, theirs, ours) for line, theirs, ours in results if ours != theirs]
