@@ -16,6 +16,15 @@ struct SubprocessTests {
         }
     }
 
+    @Test func aProgramThatReadsLateGetsAllOfItsInput() throws {
+        try withLoop { loop in
+            let input = [UInt8](repeating: 1, count: 4 << 20)
+            let done = Subprocess(["sh", "-c", "sleep 1.5; wc -c"], input: input, on: loop)
+            #expect(done.status == 0 && done.output == "\(input.count)\n")
+            #expect(Subprocess(["true"], input: input, on: loop).status == 0)
+        }
+    }
+
     @Test func aTimeoutOrAMissingProgramHasNoStatus() throws {
         try withLoop { loop in
             let slow = Subprocess(["sleep", "600"], timeout: .milliseconds(1), on: loop)

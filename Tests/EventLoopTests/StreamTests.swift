@@ -226,6 +226,19 @@ struct StreamTests {
         }
     }
 
+    @Test func aFinishWaitsForOneWhoReadsLate() throws {
+        try withLoop { loop in
+            let (left, right) = try Stream.pair(on: loop)
+            left.send { $0 += [UInt8](repeating: 1, count: 4 << 20) }
+            left.finish()
+            _ = loop.run(for: .milliseconds(1_500)) { left.isClosed }
+            let inbox = Inbox(right)
+            loop.turn { inbox.end != nil }
+            #expect(inbox.bytes.count == 4 << 20 && inbox.end == .finished)
+            loop.turn { left.isClosed }
+        }
+    }
+
     @Test func oneWhoNeverReadsCannotHoldUpAFinish() throws {
         try withLoop { loop in
             let (left, right) = try Stream.pair(on: loop)

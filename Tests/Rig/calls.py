@@ -150,6 +150,7 @@ def test_a_command_runs_beside_a_unit_with_no_more_rights():
     assert run("sh", "-c", "echo $COLOUR").stdout == "green\n"
     assert "CapBnd:\t0000000000002000" in run("cat", "/proc/self/status").stdout
     assert run("cat", stdin="from afar\n" * 50_000).stdout == "from afar\n" * 50_000
+    assert run("sh", "-c", "sleep 2; wc -c", stdin="x" * 300_000).stdout == "300000\n"
     done = run("sh", "-c", "echo out; echo err >&2; exit 7", check=False)
     assert (done.returncode, done.stdout, done.stderr) == (7, "out\n", "err\n"), done
     done = run("no-such-program", check=False)

@@ -89,14 +89,17 @@ extension Stream {
         loop.hasOutput(self)
     }
 
-    /// Writes out what is there, says goodbye and closes, in the end by force.
-    package func finish(within span: Instant.Span = Limits.linger) {
+    /// Writes out what is there, however long the other side takes to read it, says goodbye and closes.
+    ///
+    /// After `span` it drops the rest. That looks like an ordinary end, so it is only for a protocol
+    /// in which the other side notices a message that was cut.
+    package func finish(within span: Instant.Span? = nil) {
         guard !isClosed, ending == nil else { return }
         guard !hasFailed else { return close() }
         onEnd = nil
         resumeReading()
         let timer = Timer(on: loop) { _ in self.close() }
-        timer.start(after: span)
+        if let span { timer.start(after: span) }
         ending = Ending(timer: timer)
         held.clear(&loop.blocks)
         list()
@@ -195,6 +198,7 @@ extension Stream {
         guard let ending, !ending.isShut else { return }
         guard !ending.isAlone else { return close() }
         self.ending?.isShut = true
+        if !ending.timer.isActive { ending.timer.start(after: Limits.linger) }
         guard let descriptor, Glibc.shutdown(descriptor, Int32(SHUT_WR)) == 0 else {
             return close()
         }

@@ -234,7 +234,7 @@ final class HTTPConnection {
     private func finish() {
         guard phase != .closed else { return }
         phase = .closed
-        stream.finish()
+        stream.finish(within: EventLoop::Limits.linger)
         server.remove(self)
     }
 

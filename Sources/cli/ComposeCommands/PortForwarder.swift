@@ -127,10 +127,7 @@ final class PortForwarder {
     /// The local client still gets all that the machine has sent.
     private func finish(_ id: ObjectIdentifier, _ error: OperationError? = nil) {
         if let error { session.note(CommandError(error, session).message) }
-        guard let stream = calls[id]?.stream else { return }
-        let end = { [weak self] () -> Void in self?.calls.removeValue(forKey: id)?.stream.finish() }
-        guard stream.buffered > 0 else { return end() }
-        stream.whenBuffered(atMost: 0, then: end)
+        calls.removeValue(forKey: id)?.stream.finish()
     }
 
     private func drop(_ id: ObjectIdentifier) {

@@ -146,6 +146,7 @@ package struct Subprocess {
             then = nil
             timer?.close()
             child?.kill(SIGTERM)
+            child?.input?.close()
             for capture in captures { _ = capture.finish() }
         }
 
@@ -180,6 +181,7 @@ package struct Subprocess {
                 then != nil
             else { return }
             timer?.close()
+            child?.input?.close()
             result.output = captures[0].finish()
             result.errors = captures[1].finish().split(separator: "\n").joined(separator: " ")
             if result.hasTimedOut, let timeout {

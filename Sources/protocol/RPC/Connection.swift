@@ -530,7 +530,8 @@ package final class Connection {
         isClosed = true
         tls?.shutDown()
         switch reason {
-        case .closed, .fault, .finished, .noHello, .insecure: stream.finish()
+        case .closed, .fault, .finished, .noHello, .insecure:
+            stream.finish(within: EventLoop::Limits.linger)
         case .failed, .parted, .silent, .slow, .noHandshake, .cutShort: stream.close()
         }
         let told = onClose

@@ -74,7 +74,7 @@ final class SSHCall {
         guard then != nil, let input = child?.input else { return }
         guard let file, let piece = try? Descriptor.read(from: file, limit: Limits.upload).get(),
             !piece.isEmpty
-        else { return input.finish(within: Limits.call) }
+        else { return input.finish() }
         sent += piece.count
         input.send { $0 += piece }
         input.whenBuffered(atMost: Limits.upload / 2) { self.sendFile() }

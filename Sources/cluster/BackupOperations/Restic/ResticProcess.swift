@@ -75,7 +75,7 @@ final class ResticProcess {
     /// Ends the input after `last`, and returns all the output.
     func finish(after last: String = "") throws -> [UInt8] {
         child?.input?.send { $0 += last.utf8 }
-        child?.input?.finish(within: Limits.resticCommand)
+        child?.input?.finish()
         var all: [UInt8] = []
         while case let bytes = try read(within: Limits.resticCommand), !bytes.isEmpty {
             all += bytes

@@ -72,7 +72,7 @@ final class DNSConnection {
 
     func close() {
         timer.close()
-        stream.finish()
+        stream.finish(within: EventLoop::Limits.linger)
         onEnd?()
         onEnd = nil
     }

@@ -143,7 +143,6 @@ final class ExecSession {
     private func endInput() {
         // On a terminal, end of input is the character Ctrl-D.
         if let terminal { terminal.stream.send { $0.append(4) } } else { input?.finish() }
-        if terminal == nil { input = nil }
         answerAll()
     }
 
