@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import Glibc
 import HTTP
 import Testing
 
@@ -10,12 +11,13 @@ private final class TestServer {
     var address = Address.unix("")
 
     init(
-        connections: Int = 100, timeout: Instant.Span = HTTP.Limits.timeout,
+        at place: Address = .host("127.0.0.1", port: 0), connections: Int = 100,
+        timeout: Instant.Span = HTTP.Limits.timeout,
         _ handler: @escaping (Exchange) -> Void
     ) throws {
         let server = Server(
             on: loop, connections: connections, timeout: timeout, handler: handler)
-        address = try server.open(.host("127.0.0.1", port: 0), number: 7)
+        address = try server.open(place, number: 7)
         self.server = server
     }
 
@@ -403,6 +405,26 @@ private final class Caller {
         house.turn { house.server?.connectionCount == 1 }
         house.turn { house.server?.connectionCount == 0 }
         #expect(caller.bytes.isEmpty)
+    }
+
+    /// A unix socket has a small buffer, so one of these responses leaves only its end in the server.
+    @Test func whoReadsLateGetsAllOfTheLastResponse() throws {
+        let path = "/tmp/martlet-test-\(getpid()).http"
+        defer { unlink(path) }
+        let house = try TestServer(at: .unix(path)) {
+            $0.answer(200, [], [UInt8](repeating: 1, count: Int($0.target.dropFirst())!))
+        }
+        let sizes = Array(stride(from: 64 << 10, through: 512 << 10, by: HTTP.Limits.unread / 2))
+        let callers = try sizes.map { _ in try house.call("") }
+        house.turn { callers.allSatisfy { $0.stream != nil } }
+        for (caller, size) in zip(callers, sizes) {
+            caller.stream?.pauseReading()
+            caller.say("GET /\(size) HTTP/1.0\r\n\r\n")
+        }
+        _ = house.loop.run(for: .milliseconds(1_500)) { false }
+        for caller in callers { caller.stream?.resumeReading() }
+        house.turn { callers.allSatisfy(\.hasEnded) }
+        #expect(callers.map { $0.bytes.count - ($0.bytes.firstIndex(of: 1) ?? 0) } == sizes)
     }
 
     @Test func oneTooManyIsHungUpOn() throws {

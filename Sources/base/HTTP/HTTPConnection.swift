@@ -143,7 +143,7 @@ final class HTTPConnection {
     private func ended(_ end: EventLoop.Stream.End) {
         guard case .finished = end, exchange?.left == nil else { return close() }
         isHalfClosed = true
-        if isIdle { finish() }
+        if isIdle { finishWhenSent() }
     }
 
     // MARK: Responding
@@ -223,14 +223,21 @@ final class HTTPConnection {
     }
 
     private func readNext() {
-        guard !isLast else { return finish() }
+        guard !isLast else { return finishWhenSent() }
         phase = .reading
         if stream.isPaused { stream.resumeReading() }
     }
 
     // MARK: Closing
 
-    /// Flushes the output and closes.
+    /// Until then, the connection counts against the server's limit, and its timeout runs.
+    private func finishWhenSent() {
+        guard stream.buffered > 0 else { return finish() }
+        phase = .flushing
+        stream.whenBuffered(atMost: 0) { [weak self] in self?.finish() }
+    }
+
+    /// Gives the client a moment to read the output, and closes.
     private func finish() {
         guard phase != .closed else { return }
         phase = .closed
