@@ -59,7 +59,7 @@ def etcdctl(program, port, line):
 
 def test_the_v2_commands_match(processes):
     sides = {12379: ETCD / "etcdctl", 22379: pathlib.Path(BINARIES) / "martlet-container"}
-    for port, program in sides.items():
+    for port in sides:
         url = f"http://127.0.0.1:{port}"
         flags = ["--listen-client-urls", url, "--advertise-client-urls", url, "--enable-v2", "--name", f"e{port}"]
         processes.start(f"e{port}", ETCD / "etcd", *flags, "--listen-peer-urls", f"http://127.0.0.1:{port + 1}")
