@@ -83,6 +83,20 @@ import Wire
         }
     }
 
+    @Test func aResticThatReadsLateStoresASmallArchive() throws {
+        try withRepository { repository, loop in
+            let pattern = "\(root).*[-]-stdin"
+            let wake = Child.Program("sh", ["-c", "sleep 1.5; pkill -CONT -f \"$0\"", pattern])
+            let archives = try repository.store(["a.tar"], as: name) { add in
+                try add([1])
+                #expect(Subprocess(["pkill", "-STOP", "-f", pattern], on: loop).status == 0)
+                _ = try Child.start(on: loop, wake) { _ in }
+                try add([])
+            }
+            #expect(try read(archives[0], on: loop) == [1])
+        }
+    }
+
     @Test func aStreamThatIsCutShortLeavesNoSnapshotAndItsLockIsRemoved() throws {
         try withRepository { repository, _ in
             let failure = BackupFailure.message {

@@ -226,15 +226,17 @@ struct StreamTests {
         }
     }
 
-    @Test func aFinishWaitsForOneWhoReadsLate() throws {
+    /// The kernel takes the small one at once.
+    @Test(arguments: [1, 4 << 20]) func aFinishWaitsForOneWhoReadsLate(size: Int) throws {
         try withLoop { loop in
             let (left, right) = try Stream.pair(on: loop)
-            left.send { $0 += [UInt8](repeating: 1, count: 4 << 20) }
+            left.send { $0 += [UInt8](repeating: 1, count: size) }
             left.finish()
-            _ = loop.run(for: .milliseconds(1_500)) { left.isClosed }
+            #expect(!loop.run(for: .milliseconds(1_500)) { left.isClosed })
             let inbox = Inbox(right)
             loop.turn { inbox.end != nil }
-            #expect(inbox.bytes.count == 4 << 20 && inbox.end == .finished)
+            #expect(inbox.bytes.count == size && inbox.end == .finished)
+            right.close()
             loop.turn { left.isClosed }
         }
     }

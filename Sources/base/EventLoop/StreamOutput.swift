@@ -89,7 +89,8 @@ extension Stream {
         loop.hasOutput(self)
     }
 
-    /// Writes out what is there, however long the other side takes to read it, says goodbye and closes.
+    /// Writes out what is there, however long the other side takes to read it, and says goodbye. It
+    /// closes when the other side does. A child's input cannot notice that, so its owner closes it.
     ///
     /// After `span` it drops the rest. That looks like an ordinary end, so it is only for a protocol
     /// in which the other side notices a message that was cut.
@@ -198,7 +199,6 @@ extension Stream {
         guard let ending, !ending.isShut else { return }
         guard !ending.isAlone else { return close() }
         self.ending?.isShut = true
-        if !ending.timer.isActive { ending.timer.start(after: Limits.linger) }
         guard let descriptor, Glibc.shutdown(descriptor, Int32(SHUT_WR)) == 0 else {
             return close()
         }

@@ -12,8 +12,9 @@ final class ResticProcess {
     private var (output, errors) = ([UInt8](), [UInt8]())
     private var openStreams = 2
 
-    /// The standard input is a socket, and the echo stays unread in our end until `finish`. If this
-    /// process dies, restic therefore gets ECONNRESET, and does not save half an archive as a whole one.
+    /// The standard input is a socket, and the echo stays unread in our end. If this process dies,
+    /// restic therefore gets ECONNRESET, and does not save half an archive as a whole one. For the same
+    /// reason, our end must stay open until restic has exited.
     private static let launcher = #"echo >&0; exec restic "$@""#
     /// The shell's exit code for a program that it does not find.
     private static let notFound: Int32 = 127
