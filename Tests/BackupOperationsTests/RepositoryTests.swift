@@ -121,6 +121,16 @@ import Wire
         }
     }
 
+    @Test func errorsThatResticPrintsAsJSONAreShownAsText() {
+        let errors = """
+            {"message_type":"error","error":{"message":"failed to save /a.tar"},"item":"/a.tar"}
+            {"message_type":"exit_error","code":1,"message":"Fatal: snapshot is empty"}
+            """
+        #expect(
+            ResticFailure(errors: errors).message
+                == "restic: failed to save /a.tar; snapshot is empty")
+    }
+
     @Test func credentialsAreInNoArgumentAndNoMessage() throws {
         let variables = ["AWS_ACCESS_KEY_ID": "HIDDEN1", "AWS_SECRET_ACCESS_KEY": "HIDDEN2"]
         let settings = try ResticSettings(

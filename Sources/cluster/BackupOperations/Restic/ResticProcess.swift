@@ -119,7 +119,10 @@ struct ResticFailure: BackupError {
 extension ResticFailure {
     /// The cause is read from the text, because restic has exit codes for it only since 0.17.
     init(errors: String) {
-        let lines = errors.split(separator: "\n").filter { !$0.contains("retrying after") }
+        let lines = errors.split(separator: "\n").filter { !$0.contains("retrying after") }.map {
+            let report = try? JSON(parsing: Array($0.utf8))
+            return (report?["error"] ?? report)?["message"]?.text ?? String($0)
+        }
         let shown = lines.prefix(1) + lines.dropFirst().filter { $0.hasPrefix("Fatal: ") }.suffix(1)
         let text = shown.map { $0.trimmingPrefix("Fatal: ").prefix(Limits.resticLine) }
             .joined(separator: "; ")
