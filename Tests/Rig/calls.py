@@ -161,6 +161,19 @@ def test_a_command_runs_beside_a_unit_with_no_more_rights():
     until("its unit is gone", lambda: calls(here) == [])
 
 
+def test_a_lost_caller_is_not_the_end_of_the_input():
+    begin()
+    # Without the trap, the stop signal would often come first.
+    script = "trap '' HUP TERM; cat >/tmp/half && mv /tmp/half /tmp/whole"
+    words = [RIG, "exec", "n1", "martlet", "machine", "shell", "n2", "--", "sh", "-c", script]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, bufsize=0) as caller:
+        caller.stdin.write(b"half")
+        until("it has arrived", lambda: node("n2", "cat", "/tmp/half", check=False).stdout)
+        node("n1", "pkill", "-KILL", "-f", "^martlet machine shell")
+        until("the command is gone", lambda: calls("n2") == [])
+    assert node("n2", "cat", "/tmp/half", check=False).stdout == "half"
+
+
 def test_a_shell_is_a_terminal():
     begin()
     shell = Terminal("n1", "machine", "shell", "n2")

@@ -43,6 +43,10 @@ final class ExecSession {
         timer = Timer(on: loop) { [weak self] _ in self?.expire() }
     }
 
+    /// `ExecRunner` keeps a closed session until its command is gone. The command would take an earlier
+    /// close for the end of its input, and commit the half that it has read.
+    deinit { input?.close() }
+
     // MARK: Output
 
     /// Notifies the client that the command has started.
@@ -195,10 +199,8 @@ final class ExecSession {
         timer?.close()
         terminal?.close()
         for stream in outputs { stream.close() }
-        input?.close()
         answerAll()
         outputs = []
-        input = nil
         onClose()
     }
 
