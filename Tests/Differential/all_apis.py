@@ -11,7 +11,7 @@ import json
 import re
 import sys
 
-from api_cases import SUITES, revision, v2_auth
+from api_cases import SUITES, forms, revision, v2_auth
 from servers import Etcd, Martlet, b64, running, until
 
 # The differences that stay: (pattern for "METHOD TARGET BODY", the parts that may differ, why).
@@ -106,13 +106,13 @@ def record_etcd(suite, program):
 
 def record_martlet(suite, binaries):
     """Starts again if discovery has rewritten its machine's record, which shifts the revisions.
-    The responses of `v2_auth` are compared without them."""
+    The v2 suites have none, and on a busy machine `forms` holds up a debug build for longer than the record's lease."""
     for _ in range(5):
         with running(Martlet, binaries, "--anonymous", "etcd") as server:
             until("discovery has registered its machine", functools.partial(server.system_revisions, b"\0nodes/"))
             before = server.system_revisions()
             responses = record(suite, server)
-            if suite is v2_auth or server.system_revisions() == before:
+            if suite in (forms, v2_auth) or server.system_revisions() == before:
                 return responses
     raise AssertionError("the system keys changed during every run")
 

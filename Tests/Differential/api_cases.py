@@ -47,7 +47,7 @@ def paths(_):
 
 
 def forms(_):
-    """Media types and sizes."""
+    """Media types and sizes of the v2 API."""
     form = FORM["Content-Type"]
     for kind in ["a/b; =", "a/b", "a", "a/", "/b", "a/b/c", "a b", "", ";", "a/b;", "a/b; c", "a/b; c=", "a/b; c=d;",
                  'a/b; c="d;e"', 'a/b; c="d', "a/b; c=d e", "a/b; c=d; C=e", "a/b;; c=d", form.upper(), f"{form}; =",
@@ -59,6 +59,9 @@ def forms(_):
     yield Request("GET", "/v2/keys/mebibyte")
     yield Request("PUT", "/v2/keys/escaped", "value=" + "%00" * 700_000, FORM)
     yield Request("PUT", "/v2/keys/mebibyte", "value=" + "y" * (1 << 20), FORM)
+
+
+def large_values(_):
     for size in [1 << 20, 1_600_000]:
         yield v3("kv/put", {"key": A, "value": b64("x" * size)})
 
@@ -296,4 +299,4 @@ def v2_auth(server):
     yield Request("GET", "/v2/keys/open")
 
 
-SUITES = [paths, forms, members, keys, leases, v3_auth, v2_auth]
+SUITES = [paths, forms, large_values, members, keys, leases, v3_auth, v2_auth]
