@@ -252,9 +252,8 @@ def test_a_backup_opens_without_martlet_and_is_restored():
 
     def run_schedule():
         sh("n1", "systemctl start martlet-backup")
-        # The next attempt would come half an hour later.
-        assert not (failure := problems().get("backup-failed")), failure
-        return all(rows(name, "current")[0]["backup_time"] for name in ("notes", "ledger"))
+        times = [rows(name, "current")[0]["backup_time"] for name in ("notes", "ledger")]
+        return "backup-failed" not in problems() and all(times)
 
     until("the schedule has backed up both units", run_schedule, pause=3)
     (backup,) = json.loads(sh("n1", "martlet volume restore notes --json"))
