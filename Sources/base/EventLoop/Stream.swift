@@ -132,7 +132,7 @@ package final class Stream: Handle {
         loop.giveBack(&out)
         loop.giveBack(&unsealed)
         taken = 0
-        ending?.timer.close()
+        ending?.timer?.close()
     }
 
     override func didClose() {

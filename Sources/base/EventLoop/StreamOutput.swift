@@ -6,7 +6,7 @@ internal import Glibc
 /// read and thrown away until the other side ends too. A plain close with unread input would make
 /// the kernel reset the connection, and our last words would be lost.
 struct Ending {
-    var timer: Timer
+    var timer: Timer?
     var discarded = 0
     var isShut = false
     /// The other side has ended already.
@@ -99,9 +99,11 @@ extension Stream {
         guard !hasFailed else { return close() }
         onEnd = nil
         resumeReading()
-        let timer = Timer(on: loop) { _ in self.close() }
-        if let span { timer.start(after: span) }
-        ending = Ending(timer: timer)
+        ending = Ending()
+        if let span {
+            ending?.timer = Timer(on: loop) { _ in self.close() }
+            ending?.timer?.start(after: span)
+        }
         held.clear(&loop.blocks)
         list()
     }
