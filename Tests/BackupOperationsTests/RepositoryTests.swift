@@ -121,13 +121,13 @@ import Wire
         }
     }
 
-    @Test func errorsThatResticPrintsAsJSONAreShownAsText() {
+    @Test func errorsThatResticPrintsAsJSONAreShownAsText() throws {
         let errors = """
             {"message_type":"error","error":{"message":"failed to save /a.tar"},"item":"/a.tar"}
             {"message_type":"exit_error","code":1,"message":"Fatal: snapshot is empty"}
             """
         #expect(
-            ResticFailure(errors: errors).message
+            ResticFailure(errors: errors, try settings()).message
                 == "restic: failed to save /a.tar; snapshot is empty")
     }
 
@@ -139,6 +139,14 @@ import Wire
             settings.options.contains("--repo=s3:https://s3.us-east-1.amazonaws.com/b/p/restic-00"))
         #expect(
             !(settings.options.joined() + settings.redacting("HIDDEN1 HIDDEN2")).contains("HIDDEN"))
+    }
+
+    @Test func aCredentialThatJSONEscapesIsRedacted() throws {
+        let variables = ["AWS_ACCESS_KEY_ID": "name", "AWS_SECRET_ACCESS_KEY": "a&b"]
+        let settings = try ResticSettings(
+            StorageLocation("s3://b/p") { variables[$0] }, series: "00")
+        let failure = ResticFailure(errors: #"{"message":"denied: a\u0026b"}"#, settings)
+        #expect(failure.message == "restic: denied: [redacted]")
     }
 
     @Test func aSecondSourceContinuesADownloadThatEndsEarly() throws {

@@ -104,7 +104,7 @@ final class ResticProcess {
             )
         case .signal(let number)?: ResticFailure(message: "restic was ended by signal \(number)")
         case .status?, nil:
-            ResticFailure(errors: settings.redacting(String(decoding: errors, as: UTF8.self)))
+            ResticFailure(errors: String(decoding: errors, as: UTF8.self), settings)
         }
     }
 }
@@ -118,10 +118,10 @@ struct ResticFailure: BackupError {
 
 extension ResticFailure {
     /// The cause is read from the text, because restic has exit codes for it only since 0.17.
-    init(errors: String) {
+    init(errors: String, _ settings: ResticSettings) {
         let lines = errors.split(separator: "\n").filter { !$0.contains("retrying after") }.map {
             let report = try? JSON(parsing: Array($0.utf8))
-            return (report?["error"] ?? report)?["message"]?.text ?? String($0)
+            return settings.redacting((report?["error"] ?? report)?["message"]?.text ?? String($0))
         }
         let shown = lines.prefix(1) + lines.dropFirst().filter { $0.hasPrefix("Fatal: ") }.suffix(1)
         let text = shown.map { $0.trimmingPrefix("Fatal: ").prefix(Limits.resticLine) }
