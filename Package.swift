@@ -227,7 +227,7 @@ let package = Package(
         library(
             "cluster/Problems",
             [
-                "ImageCatalog", "Patches", "ReleaseBundle", "Placement", "Records",
+                "ImageCatalog", "Patches", "ReleaseBundle", "Placement", "Plans", "Records",
                 "IngressModel",
                 "NetworkModel", "ClusterModel", "Volumes", "ServiceRegistration", "UnitFiles",
                 "Prometheus",
@@ -298,13 +298,14 @@ let package = Package(
             "cluster/UserOperations",
             [
                 "Client", "ClusterModel", "ClusterOperations", "EventLoop", "Records", "Tickets",
-                "Timeline", "Logs", "Usage", "UnitFiles", "Wire", "Base",
+                "Timeline", "Logs", "Usage", "UnitFiles", "TLS", "Wire", "Base",
             ]),
         library(
             "cluster/UpdateOperations",
             [
                 "Records", "RolloutEngine", "Client", "ClusterModel", "ClusterOperations", "Daemon",
-                "EventLoop", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire", "Base",
+                "EventLoop", "Plans", "ReleaseBundle", "UnitFiles", "UserOperations", "Wire",
+                "Base",
             ]),
         library(
             "cluster/BackupOperations",
@@ -486,7 +487,7 @@ let package = Package(
         library(
             "provision/Provisioner",
             [
-                "PlatformData", "ClusterModel",
+                "PlatformData", "ClusterModel", "Volumes", "Wire",
                 "NetworkModel", "CloudConfig", "DataSources", "Daemon", "EventLoop", "Join", "TLS",
                 "Base",
             ]),
@@ -504,7 +505,7 @@ let package = Package(
             [
                 "ClusterModel", "Join", "Client", "RPC", "TLS", "Wire", "Daemon", "DaemonMain",
                 "EventLoop", "Prometheus", "Provisioner", "CloudConfig", "PlatformData", "Fetch",
-                "NetworkModel", "Roff", "SystemdBus", "Base", argumentParser,
+                "NetworkModel", "Plans", "Roff", "SystemdBus", "Base", argumentParser,
             ]),
         // cli
         library("cli/KeyImport", ["Base"]),
@@ -519,7 +520,8 @@ let package = Package(
         library(
             "cli/ClusterQueries",
             [
-                "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover",
+                "VolumeControl", "VolumeFiles", "Volumes", "Membership", "Takeover", "Secrets",
+                "Passwords",
                 "ImageBuilds", "ImageCatalog", "ImageFormat", "ReleaseBundle", "Containers",
                 "Daemon", "Tickets", "Logs", "Compose", "NetworkModel", "Projects",
                 "RolloutEngine", "UpdateOperations", "Problems", "TLS", "UserOperations", "Plans",
@@ -549,7 +551,7 @@ let package = Package(
             [
                 "VolumeControl",
                 "AttachedFiles",
-                "ImageCatalog",
+                "ImageCatalog", "Projects",
                 "Problems", "UserOperations", "Plans", "ClusterOperations", "ClusterModel",
                 "ClusterQueries", "CommandBase", "Daemon", "Fleet", "Join", "Kubernetes",
                 "Placement", "Records", "Templates", "Tickets", "UnitFiles", "Volumes", "Client",
@@ -563,7 +565,7 @@ let package = Package(
                 "VolumeControl", "VolumeFiles", "Volumes", "ProjectOperations", "UserOperations",
                 "Logs", "Usage",
                 "ClusterModel", "ClusterOperations", "ClusterQueries", "CommandBase", "Daemon",
-                "UnitFiles", "Client", "EventLoop", "Wire", "Base", argumentParser,
+                "UnitFiles", "Client", "RPC", "TLS", "EventLoop", "Wire", "Base", argumentParser,
             ]),
         library(
             "cli/ServiceCommands",

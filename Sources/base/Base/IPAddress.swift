@@ -18,6 +18,31 @@ package struct IPAddress: Hashable, Sendable, CustomStringConvertible {
 
     package var isIPv4: Bool { bytes.count == 4 }
 
+    /// What the internet does not route: RFC 1918, RFC 6598 and RFC 4193.
+    package static let privateRanges = [
+        "10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7",
+    ]
+
+    /// Where clouds serve a machine's user data and the keys of its role. 168.63.129.16 is Azure's
+    /// WireServer.
+    package static let metadataRanges = [
+        "169.254.0.0/16", "168.63.129.16", "fd00:ec2::254", "fd20:ce::254", "fe80::a9fe:a9fe",
+    ]
+
+    /// Whether it is in one of `privateRanges`.
+    package var isPrivate: Bool {
+        guard isIPv4 else { return bytes[0] >> 1 == 0x7E }
+        switch (bytes[0], bytes[1]) {
+        case (10, _), (100, 64...127), (172, 16...31), (192, 168): return true
+        default: return false
+        }
+    }
+
+    package var isLoopback: Bool { isIPv4 ? bytes[0] == 127 : description == "::1" }
+
+    /// "0.0.0.0" or "::", on which a program listens at all addresses.
+    package var isUnspecified: Bool { bytes.allSatisfy { $0 == 0 } }
+
     /// The 16-bit groups, of which an IPv6 address has eight.
     private var groups: [UInt16] {
         stride(from: 0, to: bytes.count, by: 2).map {

@@ -1,7 +1,7 @@
-extension [String] {
+extension Array where Element: Hashable {
     /// In the order of their first occurrence.
-    package var withoutRepeats: [String] {
-        var seen: Set<String> = []
+    package var withoutRepeats: [Element] {
+        var seen: Set<Element> = []
         return filter { seen.insert($0).inserted }
     }
 }

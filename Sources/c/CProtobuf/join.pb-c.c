@@ -708,7 +708,7 @@ const ProtobufCMessageDescriptor martlet__join__join_status_response__descriptor
   (ProtobufCMessageInit) martlet__join__join_status_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_request__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__join__join_request__field_descriptors[7] =
 {
   {
     "token",
@@ -782,9 +782,22 @@ static const ProtobufCFieldDescriptor martlet__join__join_request__field_descrip
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "labels",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Join__JoinRequest, n_labels),
+    offsetof(Martlet__Join__JoinRequest, labels),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_request__field_indices_by_name[] = {
   4,   /* field[4] = addresses */
+  6,   /* field[6] = labels */
   1,   /* field[1] = machine */
   2,   /* field[2] = machine_id */
   5,   /* field[5] = public_key */
@@ -794,7 +807,7 @@ static const unsigned martlet__join__join_request__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__join__join_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_request__descriptor =
 {
@@ -804,14 +817,14 @@ const ProtobufCMessageDescriptor martlet__join__join_request__descriptor =
   "Martlet__Join__JoinRequest",
   "martlet.join",
   sizeof(Martlet__Join__JoinRequest),
-  6,
+  7,
   martlet__join__join_request__field_descriptors,
   martlet__join__join_request__field_indices_by_name,
   1,  martlet__join__join_request__number_ranges,
   (ProtobufCMessageInit) martlet__join__join_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__join__join_response__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__join__join_response__field_descriptors[3] =
 {
   {
     "certificate",
@@ -837,15 +850,28 @@ static const ProtobufCFieldDescriptor martlet__join__join_response__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "cloud_config",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Join__JoinResponse, cloud_config),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__join__join_response__field_indices_by_name[] = {
   0,   /* field[0] = certificate */
+  2,   /* field[2] = cloud_config */
   1,   /* field[1] = endpoints */
 };
 static const ProtobufCIntRange martlet__join__join_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__join__join_response__descriptor =
 {
@@ -855,7 +881,7 @@ const ProtobufCMessageDescriptor martlet__join__join_response__descriptor =
   "Martlet__Join__JoinResponse",
   "martlet.join",
   sizeof(Martlet__Join__JoinResponse),
-  2,
+  3,
   martlet__join__join_response__field_descriptors,
   martlet__join__join_response__field_indices_by_name,
   1,  martlet__join__join_response__number_ranges,

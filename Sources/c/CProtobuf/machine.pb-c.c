@@ -1087,7 +1087,7 @@ void   martlet__machine__machine_tunnel_request__free_unpacked
   assert(message->base.descriptor == &martlet__machine__machine_tunnel_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[11] =
+static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descriptors[12] =
 {
   {
     "secret",
@@ -1221,9 +1221,22 @@ static const ProtobufCFieldDescriptor martlet__machine__call_ticket__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "command_digest",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__CallTicket, command_digest),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
   1,   /* field[1] = arguments */
+  11,   /* field[11] = command_digest */
   8,   /* field[8] = directory */
   9,   /* field[9] = environment */
   4,   /* field[4] = follow */
@@ -1238,7 +1251,7 @@ static const unsigned martlet__machine__call_ticket__field_indices_by_name[] = {
 static const ProtobufCIntRange martlet__machine__call_ticket__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
 {
@@ -1248,7 +1261,7 @@ const ProtobufCMessageDescriptor martlet__machine__call_ticket__descriptor =
   "Martlet__Machine__CallTicket",
   "martlet.machine",
   sizeof(Martlet__Machine__CallTicket),
-  11,
+  12,
   martlet__machine__call_ticket__field_descriptors,
   martlet__machine__call_ticket__field_indices_by_name,
   1,  martlet__machine__call_ticket__number_ranges,
@@ -1576,7 +1589,7 @@ const ProtobufCMessageDescriptor martlet__machine__window__descriptor =
   (ProtobufCMessageInit) martlet__machine__window__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__machine__machine_call_request__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__machine__machine_call_request__field_descriptors[4] =
 {
   {
     "key",
@@ -1614,8 +1627,21 @@ static const ProtobufCFieldDescriptor martlet__machine__machine_call_request__fi
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "command",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Machine__MachineCallRequest, command),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__machine__machine_call_request__field_indices_by_name[] = {
+  3,   /* field[3] = command */
   0,   /* field[0] = key */
   1,   /* field[1] = secret */
   2,   /* field[2] = window */
@@ -1623,7 +1649,7 @@ static const unsigned martlet__machine__machine_call_request__field_indices_by_n
 static const ProtobufCIntRange martlet__machine__machine_call_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__machine__machine_call_request__descriptor =
 {
@@ -1633,7 +1659,7 @@ const ProtobufCMessageDescriptor martlet__machine__machine_call_request__descrip
   "Martlet__Machine__MachineCallRequest",
   "martlet.machine",
   sizeof(Martlet__Machine__MachineCallRequest),
-  3,
+  4,
   martlet__machine__machine_call_request__field_descriptors,
   martlet__machine__machine_call_request__field_indices_by_name,
   1,  martlet__machine__machine_call_request__number_ranges,

@@ -142,6 +142,51 @@ void   martlet__project__project_record__free_unpacked
   assert(message->base.descriptor == &martlet__project__project_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__project__project_source__init
+                     (Martlet__Project__ProjectSource         *message)
+{
+  static const Martlet__Project__ProjectSource init_value = MARTLET__PROJECT__PROJECT_SOURCE__INIT;
+  *message = init_value;
+}
+size_t martlet__project__project_source__get_packed_size
+                     (const Martlet__Project__ProjectSource *message)
+{
+  assert(message->base.descriptor == &martlet__project__project_source__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__project__project_source__pack
+                     (const Martlet__Project__ProjectSource *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__project__project_source__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__project__project_source__pack_to_buffer
+                     (const Martlet__Project__ProjectSource *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__project__project_source__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Project__ProjectSource *
+       martlet__project__project_source__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Project__ProjectSource *)
+     protobuf_c_message_unpack (&martlet__project__project_source__descriptor,
+                                allocator, len, data);
+}
+void   martlet__project__project_source__free_unpacked
+                     (Martlet__Project__ProjectSource *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__project__project_source__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__project__deployment_origin__init
                      (Martlet__Project__DeploymentOrigin         *message)
 {
@@ -895,7 +940,7 @@ const ProtobufCMessageDescriptor martlet__project__project_service__descriptor =
   (ProtobufCMessageInit) martlet__project__project_service__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[20] =
+static const ProtobufCFieldDescriptor martlet__project__project_record__field_descriptors[21] =
 {
   {
     "version",
@@ -1137,6 +1182,18 @@ static const ProtobufCFieldDescriptor martlet__project__project_record__field_de
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "source",
+    27,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectRecord, source),
+    &martlet__project__project_source__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__project__project_record__field_indices_by_name[] = {
   18,   /* field[18] = auto_updated */
@@ -1155,6 +1212,7 @@ static const unsigned martlet__project__project_record__field_indices_by_name[] 
   9,   /* field[9] = secrets */
   2,   /* field[2] = services */
   3,   /* field[3] = since */
+  20,   /* field[20] = source */
   17,   /* field[17] = tags */
   8,   /* field[8] = unhealthy */
   0,   /* field[0] = version */
@@ -1164,7 +1222,7 @@ static const ProtobufCIntRange martlet__project__project_record__number_ranges[2
 {
   { 1, 0 },
   { 20, 13 },
-  { 0, 20 }
+  { 0, 21 }
 };
 const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
 {
@@ -1174,11 +1232,62 @@ const ProtobufCMessageDescriptor martlet__project__project_record__descriptor =
   "Martlet__Project__ProjectRecord",
   "martlet.project",
   sizeof(Martlet__Project__ProjectRecord),
-  20,
+  21,
   martlet__project__project_record__field_descriptors,
   martlet__project__project_record__field_indices_by_name,
   2,  martlet__project__project_record__number_ranges,
   (ProtobufCMessageInit) martlet__project__project_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__project__project_source__field_descriptors[2] =
+{
+  {
+    "repository",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectSource, repository),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "folder",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Project__ProjectSource, folder),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__project__project_source__field_indices_by_name[] = {
+  1,   /* field[1] = folder */
+  0,   /* field[0] = repository */
+};
+static const ProtobufCIntRange martlet__project__project_source__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__project__project_source__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.project.ProjectSource",
+  "ProjectSource",
+  "Martlet__Project__ProjectSource",
+  "martlet.project",
+  sizeof(Martlet__Project__ProjectSource),
+  2,
+  martlet__project__project_source__field_descriptors,
+  martlet__project__project_source__field_indices_by_name,
+  1,  martlet__project__project_source__number_ranges,
+  (ProtobufCMessageInit) martlet__project__project_source__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__project__deployment_origin__field_descriptors[4] =

@@ -1589,7 +1589,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__job_attempt__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__job_attempt__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[8] =
+static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_descriptors[9] =
 {
   {
     "asked",
@@ -1687,6 +1687,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__reboot_record__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "is_alone",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__RebootRecord, is_alone),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[] = {
   0,   /* field[0] = asked */
@@ -1694,6 +1706,7 @@ static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[]
   4,   /* field[4] = drain_seconds */
   3,   /* field[3] = exclusive */
   1,   /* field[1] = granted */
+  8,   /* field[8] = is_alone */
   6,   /* field[6] = keeps_units */
   2,   /* field[2] = reason */
   5,   /* field[5] = wave */
@@ -1701,7 +1714,7 @@ static const unsigned martlet__scheduler__reboot_record__field_indices_by_name[]
 static const ProtobufCIntRange martlet__scheduler__reboot_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
 {
@@ -1711,7 +1724,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__reboot_record__descriptor =
   "Martlet__Scheduler__RebootRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__RebootRecord),
-  8,
+  9,
   martlet__scheduler__reboot_record__field_descriptors,
   martlet__scheduler__reboot_record__field_indices_by_name,
   1,  martlet__scheduler__reboot_record__number_ranges,
@@ -1872,7 +1885,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_load__descriptor =
   (ProtobufCMessageInit) martlet__scheduler__machine_load__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[27] =
+static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_descriptors[28] =
 {
   {
     "id",
@@ -2198,6 +2211,18 @@ static const ProtobufCFieldDescriptor martlet__scheduler__machine_record__field_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "takes_secret_files",
+    103,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduler__MachineRecord, takes_secret_files),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduler__machine_record__field_indices_by_name[] = {
   2,   /* field[2] = address */
@@ -2224,6 +2249,7 @@ static const unsigned martlet__scheduler__machine_record__field_indices_by_name[
   11,   /* field[11] = runs_rollouts */
   19,   /* field[19] = takes_container_calls */
   23,   /* field[23] = takes_project_calls */
+  27,   /* field[27] = takes_secret_files */
   22,   /* field[22] = takes_secret_variables */
   20,   /* field[20] = takes_service_calls */
   6,   /* field[6] = version */
@@ -2238,7 +2264,7 @@ static const ProtobufCIntRange martlet__scheduler__machine_record__number_ranges
   { 50, 22 },
   { 60, 24 },
   { 101, 25 },
-  { 0, 27 }
+  { 0, 28 }
 };
 const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor =
 {
@@ -2248,7 +2274,7 @@ const ProtobufCMessageDescriptor martlet__scheduler__machine_record__descriptor 
   "Martlet__Scheduler__MachineRecord",
   "martlet.scheduler",
   sizeof(Martlet__Scheduler__MachineRecord),
-  27,
+  28,
   martlet__scheduler__machine_record__field_descriptors,
   martlet__scheduler__machine_record__field_indices_by_name,
   8,  martlet__scheduler__machine_record__number_ranges,

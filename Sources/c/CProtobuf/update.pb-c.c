@@ -1042,6 +1042,96 @@ void   martlet__update__config_change__free_unpacked
   assert(message->base.descriptor == &martlet__update__config_change__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   martlet__update__cluster_config__init
+                     (Martlet__Update__ClusterConfig         *message)
+{
+  static const Martlet__Update__ClusterConfig init_value = MARTLET__UPDATE__CLUSTER_CONFIG__INIT;
+  *message = init_value;
+}
+size_t martlet__update__cluster_config__get_packed_size
+                     (const Martlet__Update__ClusterConfig *message)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_config__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__cluster_config__pack
+                     (const Martlet__Update__ClusterConfig *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_config__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__cluster_config__pack_to_buffer
+                     (const Martlet__Update__ClusterConfig *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_config__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ClusterConfig *
+       martlet__update__cluster_config__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ClusterConfig *)
+     protobuf_c_message_unpack (&martlet__update__cluster_config__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__cluster_config__free_unpacked
+                     (Martlet__Update__ClusterConfig *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__cluster_config__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
+void   martlet__update__cluster_configs__init
+                     (Martlet__Update__ClusterConfigs         *message)
+{
+  static const Martlet__Update__ClusterConfigs init_value = MARTLET__UPDATE__CLUSTER_CONFIGS__INIT;
+  *message = init_value;
+}
+size_t martlet__update__cluster_configs__get_packed_size
+                     (const Martlet__Update__ClusterConfigs *message)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_configs__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t martlet__update__cluster_configs__pack
+                     (const Martlet__Update__ClusterConfigs *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_configs__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t martlet__update__cluster_configs__pack_to_buffer
+                     (const Martlet__Update__ClusterConfigs *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &martlet__update__cluster_configs__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Martlet__Update__ClusterConfigs *
+       martlet__update__cluster_configs__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Martlet__Update__ClusterConfigs *)
+     protobuf_c_message_unpack (&martlet__update__cluster_configs__descriptor,
+                                allocator, len, data);
+}
+void   martlet__update__cluster_configs__free_unpacked
+                     (Martlet__Update__ClusterConfigs *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &martlet__update__cluster_configs__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   martlet__update__rollout_log__init
                      (Martlet__Update__RolloutLog         *message)
 {
@@ -3037,7 +3127,7 @@ const ProtobufCMessageDescriptor martlet__update__rollout_suspect__descriptor =
   (ProtobufCMessageInit) martlet__update__rollout_suspect__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__config_change__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__update__config_change__field_descriptors[9] =
 {
   {
     "rollback",
@@ -3123,20 +3213,46 @@ static const ProtobufCFieldDescriptor martlet__update__config_change__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "digest",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, digest),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "text_id",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ConfigChange, text_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__config_change__field_indices_by_name[] = {
   4,   /* field[4] = confirmation_seconds */
+  7,   /* field[7] = digest */
   1,   /* field[1] = generation */
   3,   /* field[3] = job_seconds */
   6,   /* field[6] = role */
   0,   /* field[0] = rollback */
   5,   /* field[5] = selector */
   2,   /* field[2] = source */
+  8,   /* field[8] = text_id */
 };
 static const ProtobufCIntRange martlet__update__config_change__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor martlet__update__config_change__descriptor =
 {
@@ -3146,11 +3262,139 @@ const ProtobufCMessageDescriptor martlet__update__config_change__descriptor =
   "Martlet__Update__ConfigChange",
   "martlet.update",
   sizeof(Martlet__Update__ConfigChange),
-  7,
+  9,
   martlet__update__config_change__field_descriptors,
   martlet__update__config_change__field_indices_by_name,
   1,  martlet__update__config_change__number_ranges,
   (ProtobufCMessageInit) martlet__update__config_change__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__cluster_config__field_descriptors[5] =
+{
+  {
+    "selector",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterConfig, selector),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "role",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterConfig, role),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "digest",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterConfig, digest),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "text_id",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_FIXED64,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterConfig, text_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "source",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__ClusterConfig, source),
+    NULL,
+    &protobuf_c_empty_string,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__cluster_config__field_indices_by_name[] = {
+  2,   /* field[2] = digest */
+  1,   /* field[1] = role */
+  0,   /* field[0] = selector */
+  4,   /* field[4] = source */
+  3,   /* field[3] = text_id */
+};
+static const ProtobufCIntRange martlet__update__cluster_config__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__update__cluster_config__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ClusterConfig",
+  "ClusterConfig",
+  "Martlet__Update__ClusterConfig",
+  "martlet.update",
+  sizeof(Martlet__Update__ClusterConfig),
+  5,
+  martlet__update__cluster_config__field_descriptors,
+  martlet__update__cluster_config__field_indices_by_name,
+  1,  martlet__update__cluster_config__number_ranges,
+  (ProtobufCMessageInit) martlet__update__cluster_config__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__update__cluster_configs__field_descriptors[1] =
+{
+  {
+    "configs",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Update__ClusterConfigs, n_configs),
+    offsetof(Martlet__Update__ClusterConfigs, configs),
+    &martlet__update__cluster_config__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__update__cluster_configs__field_indices_by_name[] = {
+  0,   /* field[0] = configs */
+};
+static const ProtobufCIntRange martlet__update__cluster_configs__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__update__cluster_configs__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.update.ClusterConfigs",
+  "ClusterConfigs",
+  "Martlet__Update__ClusterConfigs",
+  "martlet.update",
+  sizeof(Martlet__Update__ClusterConfigs),
+  1,
+  martlet__update__cluster_configs__field_descriptors,
+  martlet__update__cluster_configs__field_indices_by_name,
+  1,  martlet__update__cluster_configs__number_ranges,
+  (ProtobufCMessageInit) martlet__update__cluster_configs__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor martlet__update__rollout_log__field_descriptors[2] =

@@ -40,6 +40,9 @@ package enum ClusterRecord: Equatable, Sendable {
     case outages(of: String, OutageRecord?)
     case backups(of: String, BackupStatus?)
     case caRotation(isUnfinished: Bool)
+    case exposedKey(on: String, isStored: Bool)
+    case credential(of: String, end: Int64?)
+    case clusterConfigs(ClusterConfigs?)
     case networkStatus(of: String, NetworkStatus?)
     /// `NetworkPlan` decodes these.
     case networkPlan(key: [UInt8], value: [UInt8]?)
@@ -102,6 +105,7 @@ package enum ClusterRecord: Equatable, Sendable {
             return .webhookStatus(kind, .init(stored: value))
         }
         if PatchState.owns(key) { return .patches(key: key, value: value) }
+        if key == SystemKeys.clusterConfigs { return .clusterConfigs(.init(stored: value)) }
         if key == SystemKeys.caRotation { return .caRotation(isUnfinished: value != nil) }
         let name = { (prefix: [UInt8]) in
             key.starts(with: prefix)
@@ -115,6 +119,13 @@ package enum ClusterRecord: Equatable, Sendable {
         if let machine = name(SystemKeys.removedMachines) {
             return .removedMachine(
                 machine, address: value.map { String(decoding: $0, as: UTF8.self) })
+        }
+        if let machine = name(SystemKeys.exposedKeys) {
+            return .exposedKey(on: machine, isStored: value != nil)
+        }
+        if let user = name(SystemKeys.credentialEnds) {
+            return .credential(
+                of: user, end: value.flatMap { Int64(String(decoding: $0, as: UTF8.self)) })
         }
         if let machine = name(SystemKeys.outages) {
             return .outages(of: machine, OutageRecord(stored: value))
@@ -162,12 +173,14 @@ package struct InstanceID: Hashable, Comparable, Sendable {
 /// The parts of `martlet provision status --json` that concern the cluster; see proto/join.proto.
 package struct ProvisioningStatus: Equatable, Sendable {
     package var generation: Int64?
+    /// Of the cloud-config in force.
+    package var digest: String?
     /// The first error of the last cloud-config, if it could not be applied.
     package var failure: String?
 
     init?(stored value: [UInt8]?) {
         guard let value, let json = try? JSON(parsing: value) else { return nil }
-        generation = json["generation"]?.integer
+        (generation, digest) = (json["generation"]?.integer, json["digest"]?.text)
         guard json["result"]?.text == "failed" else { return }
         let error = json["messages"]?.items?.first { $0["kind"]?.text == "error" }
         failure = error?["message"]?.text ?? "no error was recorded"

@@ -66,6 +66,12 @@ package struct ClusterView: Equatable, Sendable {
     package var outages: [String: OutageRecord] = [:]
     package var backups: [String: BackupStatus] = [:]
     package private(set) var isRotatingCA = false
+    /// The former members whose disks still have the CA's key.
+    package private(set) var exposedKeys: Set<String> = []
+    /// By user, in seconds since 1970.
+    package private(set) var credentialEnds: [String: Int64] = [:]
+    /// The oldest comes first.
+    package private(set) var clusterConfigs: [ClusterConfig] = []
     /// Nil unless the members have been asked.
     package var store: StoreReport?
     /// The certificate and the CA of the client that has read this view, if that is not a daemon.
@@ -137,6 +143,10 @@ package struct ClusterView: Equatable, Sendable {
         case .outages(let name, let record): outages[name] = record
         case .backups(let name, let status): backups[name] = status
         case .caRotation(let isUnfinished): isRotatingCA = isUnfinished
+        case .exposedKey(let machine, isStored: true): exposedKeys.insert(machine)
+        case .exposedKey(let machine, isStored: false): exposedKeys.remove(machine)
+        case .credential(let user, let end): credentialEnds[user] = end
+        case .clusterConfigs(let record): clusterConfigs = record?.configs ?? []
         case .networkStatus(let name, let status): networkStatuses[name] = status
         case .networkPlan(let key, let value): network.apply(key, value)
         case .ingress(let key, let value): ingress.apply(key, value)
@@ -171,11 +181,12 @@ package struct ClusterView: Equatable, Sendable {
         case .reboots: rebootLocks = [:]
         case .updates:
             (updateRecords, releaseRollout, configRollout, rolloutRevisions) = ([:], nil, nil, [:])
-            patches = PatchState()
+            (patches, clusterConfigs) = (PatchState(), [])
         case .health:
             removedMachines = [:]
             (bans, nameConflicts, problemRecords, webhookStatuses) = ([:], [:], [:], [:])
             (outages, backups, isRotatingCA) = ([:], [:], false)
+            (exposedKeys, credentialEnds) = ([], [:])
         }
     }
 

@@ -164,6 +164,7 @@ extension Machine {
             cpu: Int(record.cpu), memory: Int(clamping: record.memory))
         hasNetwork = record.hasNetwork
         takesSecretVariables = record.takesSecretVariables
+        takesSecretFiles = record.takesSecretFiles
         hasFullDisk = record.health?.disks.contains { $0.isFull && $0.holdsUnits } ?? false
         isCordoned = mark?.cordoned ?? false
         isDraining = mark?.draining ?? false

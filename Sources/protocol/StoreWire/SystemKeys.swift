@@ -39,6 +39,10 @@ package enum SystemKeys {
     package static let bans = key("health/bans/")
     package static let problems = key("health/problems/")
     package static let caRotation = key("health/ca-rotation")
+    /// An empty value for each former member whose disk still has the CA's key.
+    package static let exposedKeys = key("health/exposed-keys/")
+    /// By user: when its newest credential ends, in decimal seconds since 1970.
+    package static let credentialEnds = key("health/credentials/")
     package static let webhookStatus = key("health/webhook")
     package static let webhookURL = key("secrets/.webhook")
     package static let heartbeatStatus = key("health/heartbeat")
@@ -57,6 +61,9 @@ package enum SystemKeys {
     package static let serviceRecords = key("network/plan/services/")
     package static let hostExposures = key("network/plan/hosts/")
     package static let isolation = key("network/plan/isolation")
+    /// The operator has turned it off. Without either key, the projects below are isolated.
+    package static let noIsolation = key("network/plan/isolation-off")
+    package static let isolatedProjects = key("network/plan/isolated/")
     /// See proto/ingress.proto.
     package static let ingressHead = key("network/plan/ingress")
     package static let ingress = key("network/ingress/")
@@ -83,6 +90,9 @@ package enum SystemKeys {
     package static let releaseRollout = key("updates/rollout")
     package static let configRollout = key("updates/rollout-config")
     package static let rolloutText = key("secrets/.cloud-config")
+    /// The `ClusterConfigs`, and their texts by `text_id`.
+    package static let clusterConfigs = key("updates/cloud-configs")
+    package static let clusterConfigTexts = key("secrets/.cloud-configs.")
     package static let rolloutLogs = key("health/rollout-logs/")
     /// See proto/patch.proto.
     package static let patchSettings = key("updates/patching")

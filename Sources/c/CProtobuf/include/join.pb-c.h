@@ -139,10 +139,15 @@ struct  Martlet__Join__JoinRequest
    * The machine's public key, in PEM. The private key never leaves the machine.
    */
   ProtobufCBinaryData public_key;
+  /*
+   * Those of its scheduler, each as NAME=VALUE.
+   */
+  size_t n_labels;
+  char **labels;
 };
 #define MARTLET__JOIN__JOIN_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_request__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__JOIN__JOIN_ROLE__ROLE_WORKER, 0,NULL, {0,NULL} }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, MARTLET__JOIN__JOIN_ROLE__ROLE_WORKER, 0,NULL, {0,NULL}, 0,NULL }
 
 
 struct  Martlet__Join__JoinResponse
@@ -157,10 +162,15 @@ struct  Martlet__Join__JoinResponse
    */
   size_t n_endpoints;
   char **endpoints;
+  /*
+   * The cluster's cloud-config for this machine (update.proto), if there is one. A new machine applies
+   * it before it starts its daemons.
+   */
+  ProtobufCBinaryData cloud_config;
 };
 #define MARTLET__JOIN__JOIN_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__join__join_response__descriptor) \
-    , {0,NULL}, 0,NULL }
+    , {0,NULL}, 0,NULL, {0,NULL} }
 
 
 /*

@@ -113,10 +113,15 @@ struct  Martlet__Machine__CallTicket
    * 2^32-1 for all. Without this field, the output is journalctl's.
    */
   Martlet__Machine__JournalRequest *journal;
+  /*
+   * In place of `arguments` and `environment`, which may have a password: the SHA-256 of
+   * MachineCallRequest.command, in hex. Only for a machine with takes_secret_files (scheduler.proto).
+   */
+  char *command_digest;
 };
 #define MARTLET__MACHINE__CALL_TICKET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__call_ticket__descriptor) \
-    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL }
+    , {0,NULL}, 0,NULL, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, NULL, (char *)protobuf_c_empty_string }
 
 
 struct  Martlet__Machine__JournalRequest
@@ -225,10 +230,14 @@ struct  Martlet__Machine__MachineCallRequest
    * The size of the terminal, if there is one.
    */
   Martlet__Machine__Window *window;
+  /*
+   * A CallTicket with the `arguments`, the `environment`, and a random `secret` of its own.
+   */
+  ProtobufCBinaryData command;
 };
 #define MARTLET__MACHINE__MACHINE_CALL_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__machine__machine_call_request__descriptor) \
-    , {0,NULL}, {0,NULL}, NULL }
+    , {0,NULL}, {0,NULL}, NULL, {0,NULL} }
 
 
 /*

@@ -18,6 +18,7 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Project__ServiceDependency Martlet__Project__ServiceDependency;
 typedef struct Martlet__Project__ProjectService Martlet__Project__ProjectService;
 typedef struct Martlet__Project__ProjectRecord Martlet__Project__ProjectRecord;
+typedef struct Martlet__Project__ProjectSource Martlet__Project__ProjectSource;
 typedef struct Martlet__Project__DeploymentOrigin Martlet__Project__DeploymentOrigin;
 typedef struct Martlet__Project__DeployedService Martlet__Project__DeployedService;
 typedef struct Martlet__Project__DeploymentRecord Martlet__Project__DeploymentRecord;
@@ -257,10 +258,34 @@ struct  Martlet__Project__ProjectRecord
    * Absent from earlier releases.
    */
   Martlet__Project__DeploymentOrigin *origin;
+  /*
+   * Where the last `martlet compose up` has found the project. An earlier release drops it.
+   */
+  Martlet__Project__ProjectSource *source;
 };
 #define MARTLET__PROJECT__PROJECT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_record__descriptor) \
-    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL, 0,NULL, 0,NULL, NULL }
+    , 0, MARTLET__PROJECT__PROJECT_PHASE__DEPLOYING, 0,NULL, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, 0,NULL, 0, 0,NULL, 0,NULL, 0, 0,NULL, 0, 0,NULL, 0,NULL, 0,NULL, NULL, NULL }
+
+
+/*
+ * It is the client's own statement.
+ */
+struct  Martlet__Project__ProjectSource
+{
+  ProtobufCMessage base;
+  /*
+   * The Git remote "origin" as HOST/PATH, and after a ':' the folder in the repository. Empty without one.
+   */
+  char *repository;
+  /*
+   * HOST:PATH of the workstation.
+   */
+  char *folder;
+};
+#define MARTLET__PROJECT__PROJECT_SOURCE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__project__project_source__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
 
 
 /*
@@ -599,6 +624,25 @@ Martlet__Project__ProjectRecord *
 void   martlet__project__project_record__free_unpacked
                      (Martlet__Project__ProjectRecord *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Project__ProjectSource methods */
+void   martlet__project__project_source__init
+                     (Martlet__Project__ProjectSource         *message);
+size_t martlet__project__project_source__get_packed_size
+                     (const Martlet__Project__ProjectSource   *message);
+size_t martlet__project__project_source__pack
+                     (const Martlet__Project__ProjectSource   *message,
+                      uint8_t             *out);
+size_t martlet__project__project_source__pack_to_buffer
+                     (const Martlet__Project__ProjectSource   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Project__ProjectSource *
+       martlet__project__project_source__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__project__project_source__free_unpacked
+                     (Martlet__Project__ProjectSource *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Project__DeploymentOrigin methods */
 void   martlet__project__deployment_origin__init
                      (Martlet__Project__DeploymentOrigin         *message);
@@ -819,6 +863,9 @@ typedef void (*Martlet__Project__ProjectService_Closure)
 typedef void (*Martlet__Project__ProjectRecord_Closure)
                  (const Martlet__Project__ProjectRecord *message,
                   void *closure_data);
+typedef void (*Martlet__Project__ProjectSource_Closure)
+                 (const Martlet__Project__ProjectSource *message,
+                  void *closure_data);
 typedef void (*Martlet__Project__DeploymentOrigin_Closure)
                  (const Martlet__Project__DeploymentOrigin *message,
                   void *closure_data);
@@ -866,6 +913,7 @@ extern const ProtobufCEnumDescriptor    martlet__project__deployment_verb__descr
 extern const ProtobufCMessageDescriptor martlet__project__service_dependency__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__project_record__descriptor;
+extern const ProtobufCMessageDescriptor martlet__project__project_source__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__deployment_origin__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__deployed_service__descriptor;
 extern const ProtobufCMessageDescriptor martlet__project__deployment_record__descriptor;

@@ -306,10 +306,14 @@ struct  Martlet__Scheduler__RebootRecord
    * never granted, and its machine deletes it.
    */
   char *called_off;
+  /*
+   * The cluster has no other machine, so the drain waits only for running jobs.
+   */
+  protobuf_c_boolean is_alone;
 };
 #define MARTLET__SCHEDULER__REBOOT_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__reboot_record__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string }
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 struct  Martlet__Scheduler__MachineLabel
@@ -453,10 +457,15 @@ struct  Martlet__Scheduler__MachineRecord
    * When it leads, it divides a deployment into transactions that the store takes.
    */
   protobuf_c_boolean divides_writes;
+  /*
+   * It gives containers the attached files that are in a secret, and takes
+   * MachineCallRequest.command (machine.proto).
+   */
+  protobuf_c_boolean takes_secret_files;
 };
 #define MARTLET__SCHEDULER__MACHINE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduler__machine_record__descriptor) \
-    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, NULL, (char *)protobuf_c_empty_string, NULL, NULL, 0, 0, 0, 0, 0, NULL, 0, (char *)protobuf_c_empty_string, 0, 0, 0, 0, 0, 0, 0, 0, 0 }
 
 
 /*

@@ -38,6 +38,8 @@ typedef struct Martlet__Update__RolloutMachine Martlet__Update__RolloutMachine;
 typedef struct Martlet__Update__RolloutTrial Martlet__Update__RolloutTrial;
 typedef struct Martlet__Update__RolloutSuspect Martlet__Update__RolloutSuspect;
 typedef struct Martlet__Update__ConfigChange Martlet__Update__ConfigChange;
+typedef struct Martlet__Update__ClusterConfig Martlet__Update__ClusterConfig;
+typedef struct Martlet__Update__ClusterConfigs Martlet__Update__ClusterConfigs;
 typedef struct Martlet__Update__RolloutLog Martlet__Update__RolloutLog;
 typedef struct Martlet__Update__AutomaticRollout Martlet__Update__AutomaticRollout;
 typedef struct Martlet__Update__ReleaseRollout Martlet__Update__ReleaseRollout;
@@ -677,10 +679,52 @@ struct  Martlet__Update__ConfigChange
    * "member" or "worker" if the text is for that role only.
    */
   char *role;
+  /*
+   * The first digits of the text's SHA-256, as in a machine's status (join.proto).
+   */
+  char *digest;
+  /*
+   * Set if the selector also means the machines that come later. The text is then also in
+   * "\0secrets/.cloud-configs.TEXT_ID", in 16 hexadecimal digits.
+   */
+  uint64_t text_id;
 };
 #define MARTLET__UPDATE__CONFIG_CHANGE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__config_change__descriptor) \
-    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string }
+    , 0, 0, (char *)protobuf_c_empty_string, 0, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0 }
+
+
+/*
+ * A cloud-config that a rollout has brought to all machines, or to those of a label or a pattern.
+ * The fields are as in ConfigChange.
+ */
+struct  Martlet__Update__ClusterConfig
+{
+  ProtobufCMessage base;
+  char *selector;
+  char *role;
+  char *digest;
+  uint64_t text_id;
+  char *source;
+};
+#define MARTLET__UPDATE__CLUSTER_CONFIG__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cluster_config__descriptor) \
+    , (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string }
+
+
+/*
+ * "\0updates/cloud-configs", written with the end of a rollout. A machine is to have the last one
+ * that selects it.
+ */
+struct  Martlet__Update__ClusterConfigs
+{
+  ProtobufCMessage base;
+  size_t n_configs;
+  Martlet__Update__ClusterConfig **configs;
+};
+#define MARTLET__UPDATE__CLUSTER_CONFIGS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__update__cluster_configs__descriptor) \
+    , 0,NULL }
 
 
 /*
@@ -1384,6 +1428,44 @@ Martlet__Update__ConfigChange *
 void   martlet__update__config_change__free_unpacked
                      (Martlet__Update__ConfigChange *message,
                       ProtobufCAllocator *allocator);
+/* Martlet__Update__ClusterConfig methods */
+void   martlet__update__cluster_config__init
+                     (Martlet__Update__ClusterConfig         *message);
+size_t martlet__update__cluster_config__get_packed_size
+                     (const Martlet__Update__ClusterConfig   *message);
+size_t martlet__update__cluster_config__pack
+                     (const Martlet__Update__ClusterConfig   *message,
+                      uint8_t             *out);
+size_t martlet__update__cluster_config__pack_to_buffer
+                     (const Martlet__Update__ClusterConfig   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ClusterConfig *
+       martlet__update__cluster_config__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__cluster_config__free_unpacked
+                     (Martlet__Update__ClusterConfig *message,
+                      ProtobufCAllocator *allocator);
+/* Martlet__Update__ClusterConfigs methods */
+void   martlet__update__cluster_configs__init
+                     (Martlet__Update__ClusterConfigs         *message);
+size_t martlet__update__cluster_configs__get_packed_size
+                     (const Martlet__Update__ClusterConfigs   *message);
+size_t martlet__update__cluster_configs__pack
+                     (const Martlet__Update__ClusterConfigs   *message,
+                      uint8_t             *out);
+size_t martlet__update__cluster_configs__pack_to_buffer
+                     (const Martlet__Update__ClusterConfigs   *message,
+                      ProtobufCBuffer     *buffer);
+Martlet__Update__ClusterConfigs *
+       martlet__update__cluster_configs__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   martlet__update__cluster_configs__free_unpacked
+                     (Martlet__Update__ClusterConfigs *message,
+                      ProtobufCAllocator *allocator);
 /* Martlet__Update__RolloutLog methods */
 void   martlet__update__rollout_log__init
                      (Martlet__Update__RolloutLog         *message);
@@ -1569,6 +1651,12 @@ typedef void (*Martlet__Update__RolloutSuspect_Closure)
 typedef void (*Martlet__Update__ConfigChange_Closure)
                  (const Martlet__Update__ConfigChange *message,
                   void *closure_data);
+typedef void (*Martlet__Update__ClusterConfig_Closure)
+                 (const Martlet__Update__ClusterConfig *message,
+                  void *closure_data);
+typedef void (*Martlet__Update__ClusterConfigs_Closure)
+                 (const Martlet__Update__ClusterConfigs *message,
+                  void *closure_data);
 typedef void (*Martlet__Update__RolloutLog_Closure)
                  (const Martlet__Update__RolloutLog *message,
                   void *closure_data);
@@ -1620,6 +1708,8 @@ extern const ProtobufCMessageDescriptor martlet__update__rollout_machine__descri
 extern const ProtobufCMessageDescriptor martlet__update__rollout_trial__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_suspect__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__config_change__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__cluster_config__descriptor;
+extern const ProtobufCMessageDescriptor martlet__update__cluster_configs__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__rollout_log__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__automatic_rollout__descriptor;
 extern const ProtobufCMessageDescriptor martlet__update__release_rollout__descriptor;

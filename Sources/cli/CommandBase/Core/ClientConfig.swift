@@ -31,6 +31,14 @@ package struct ClientConfig: Equatable {
         }
         let context = try UserContext(reach, environment)
         if reach.context != nil { return try Self(path: context.existingPath()) }
+        // A command that is meant for a deployer must not run as the file's user.
+        guard
+            reach.config != nil || variable("MARTLET_CONFIG") == nil
+                || variable(PackedCredential.variable) == nil
+        else {
+            throw .usage(
+                "\(PackedCredential.variable) and MARTLET_CONFIG are both set; unset one of them")
+        }
         if let named = reach.config ?? variable("MARTLET_CONFIG") { return try Self(path: named) }
         if let text = variable(PackedCredential.variable) {
             return Self(try PackedCredential(text))
@@ -41,18 +49,6 @@ package struct ClientConfig: Equatable {
                 where: Descriptor.exists)
         else { return nil }
         return try Self(path: path)
-    }
-
-    /// A command that is meant for a deployer would otherwise run as the file's user without a word.
-    static func ignoredCredential(_ reach: GlobalOptions, _ environment: [String: String])
-        -> String?
-    {
-        let isSet = { environment[$0]?.isEmpty == false }
-        guard isSet(PackedCredential.variable), isSet("MARTLET_CONFIG"), reach.config == nil,
-            reach.context == nil
-        else { return nil }
-        return
-            "warning: \(PackedCredential.variable) is not used, because MARTLET_CONFIG is set too"
     }
 
     private init(_ credential: PackedCredential) {

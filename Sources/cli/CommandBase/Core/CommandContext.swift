@@ -50,9 +50,6 @@ package final class CommandContext {
         if let client = cachedClient { return client }
         let access = ClusterAccess(try hosts(), try keyring())
         usedCredentials = try credentials()
-        if let warning = ClientConfig.ignoredCredential(globalOptions, environment) {
-            note(warning)
-        }
         var cluster: UInt64 = 0
         if usesConfiguredHosts, let config = try ClientConfig.find(globalOptions, environment),
             let check = try ClusterCheck(config, access, self)

@@ -211,6 +211,8 @@ package struct JoinRequest: WireMessage {
     package var addresses: [String]
     /// The machine's public key, in PEM. The private key never leaves the machine.
     package var publicKey: [UInt8]
+    /// Those of its scheduler, each as NAME=VALUE.
+    package var labels: [String]
 
     package init() { self.init(token: "") }
 
@@ -220,7 +222,8 @@ package struct JoinRequest: WireMessage {
         machineID: String = "",
         role: JoinRole = JoinRole(rawValue: 0),
         addresses: [String] = [],
-        publicKey: [UInt8] = []
+        publicKey: [UInt8] = [],
+        labels: [String] = []
     ) {
         self.token = token
         self.machine = machine
@@ -228,6 +231,7 @@ package struct JoinRequest: WireMessage {
         self.role = role
         self.addresses = addresses
         self.publicKey = publicKey
+        self.labels = labels
     }
 }
 
@@ -255,6 +259,7 @@ extension JoinRequest: @unsafe Packed {
         role = unsafe JoinRole(rawValue: Int32(bitPattern: raw.role.rawValue))
         addresses = unsafe Array(unpacking: raw.addresses, raw.n_addresses)
         publicKey = unsafe [UInt8](unpacking: raw.public_key)
+        labels = unsafe Array(unpacking: raw.labels, raw.n_labels)
     }
 
     package func pack(into raw: inout Martlet__Join__JoinRequest, _ arena: MessageArena) {
@@ -265,6 +270,8 @@ extension JoinRequest: @unsafe Packed {
         unsafe raw.n_addresses = addresses.count
         unsafe raw.addresses = arena.copy(addresses)
         unsafe raw.public_key = arena.copy(publicKey)
+        unsafe raw.n_labels = labels.count
+        unsafe raw.labels = arena.copy(labels)
     }
 }
 
@@ -273,12 +280,17 @@ package struct JoinResponse: WireMessage {
     package var certificate: [UInt8]
     /// The client addresses of the store's members.
     package var endpoints: [String]
+    /// The cluster's cloud-config for this machine (update.proto), if there is one. A new machine
+    /// applies
+    /// it before it starts its daemons.
+    package var cloudConfig: [UInt8]
 
     package init() { self.init(certificate: []) }
 
-    package init(certificate: [UInt8] = [], endpoints: [String] = []) {
+    package init(certificate: [UInt8] = [], endpoints: [String] = [], cloudConfig: [UInt8] = []) {
         self.certificate = certificate
         self.endpoints = endpoints
+        self.cloudConfig = cloudConfig
     }
 }
 
@@ -302,12 +314,14 @@ extension JoinResponse: @unsafe Packed {
         self.init()
         certificate = unsafe [UInt8](unpacking: raw.certificate)
         endpoints = unsafe Array(unpacking: raw.endpoints, raw.n_endpoints)
+        cloudConfig = unsafe [UInt8](unpacking: raw.cloud_config)
     }
 
     package func pack(into raw: inout Martlet__Join__JoinResponse, _ arena: MessageArena) {
         unsafe raw.certificate = arena.copy(certificate)
         unsafe raw.n_endpoints = endpoints.count
         unsafe raw.endpoints = arena.copy(endpoints)
+        unsafe raw.cloud_config = arena.copy(cloudConfig)
     }
 }
 

@@ -66,6 +66,10 @@ package struct CallTicket: WireMessage {
     /// with
     /// 2^32-1 for all. Without this field, the output is journalctl's.
     package var journal: JournalRequest?
+    /// In place of `arguments` and `environment`, which may have a password: the SHA-256 of
+    /// MachineCallRequest.command, in hex. Only for a machine with takes_secret_files
+    /// (scheduler.proto).
+    package var commandDigest: String
 
     package init() { self.init(secret: []) }
 
@@ -80,7 +84,8 @@ package struct CallTicket: WireMessage {
         user: String = "",
         directory: String = "",
         environment: [String] = [],
-        journal: JournalRequest? = nil
+        journal: JournalRequest? = nil,
+        commandDigest: String = ""
     ) {
         self.secret = secret
         self.arguments = arguments
@@ -93,6 +98,7 @@ package struct CallTicket: WireMessage {
         self.directory = directory
         self.environment = environment
         self.journal = journal
+        self.commandDigest = commandDigest
     }
 }
 
@@ -125,6 +131,7 @@ extension CallTicket: @unsafe Packed {
         directory = unsafe String(unpacking: raw.directory)
         environment = unsafe Array(unpacking: raw.environment, raw.n_environment)
         journal = unsafe JournalRequest?(unpacking: raw.journal)
+        commandDigest = unsafe String(unpacking: raw.command_digest)
     }
 
     package func pack(into raw: inout Martlet__Machine__CallTicket, _ arena: MessageArena) {
@@ -141,6 +148,7 @@ extension CallTicket: @unsafe Packed {
         unsafe raw.n_environment = environment.count
         unsafe raw.environment = arena.copy(environment)
         unsafe raw.journal = arena.copy(journal)
+        unsafe raw.command_digest = arena.copy(commandDigest)
     }
 }
 
@@ -379,13 +387,18 @@ package struct MachineCallRequest: WireMessage {
     package var secret: [UInt8]
     /// The size of the terminal, if there is one.
     package var window: Window?
+    /// A CallTicket with the `arguments`, the `environment`, and a random `secret` of its own.
+    package var command: [UInt8]
 
     package init() { self.init(key: []) }
 
-    package init(key: [UInt8] = [], secret: [UInt8] = [], window: Window? = nil) {
+    package init(
+        key: [UInt8] = [], secret: [UInt8] = [], window: Window? = nil, command: [UInt8] = []
+    ) {
         self.key = key
         self.secret = secret
         self.window = window
+        self.command = command
     }
 }
 
@@ -410,12 +423,14 @@ extension MachineCallRequest: @unsafe Packed {
         key = unsafe [UInt8](unpacking: raw.key)
         secret = unsafe [UInt8](unpacking: raw.secret)
         window = unsafe Window?(unpacking: raw.window)
+        command = unsafe [UInt8](unpacking: raw.command)
     }
 
     package func pack(into raw: inout Martlet__Machine__MachineCallRequest, _ arena: MessageArena) {
         unsafe raw.key = arena.copy(key)
         unsafe raw.secret = arena.copy(secret)
         unsafe raw.window = arena.copy(window)
+        unsafe raw.command = arena.copy(command)
     }
 }
 

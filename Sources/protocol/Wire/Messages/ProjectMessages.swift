@@ -380,6 +380,8 @@ package struct ProjectRecord: WireMessage {
     package var autoUpdated: [String]
     /// Absent from earlier releases.
     package var origin: DeploymentOrigin?
+    /// Where the last `martlet compose up` has found the project. An earlier release drops it.
+    package var source: ProjectSource?
 
     package init() { self.init(version: 0) }
 
@@ -403,7 +405,8 @@ package struct ProjectRecord: WireMessage {
         pendingImages: [String] = [],
         tags: [FollowedTag] = [],
         autoUpdated: [String] = [],
-        origin: DeploymentOrigin? = nil
+        origin: DeploymentOrigin? = nil,
+        source: ProjectSource? = nil
     ) {
         self.version = version
         self.phase = phase
@@ -425,6 +428,7 @@ package struct ProjectRecord: WireMessage {
         self.tags = tags
         self.autoUpdated = autoUpdated
         self.origin = origin
+        self.source = source
     }
 }
 
@@ -466,6 +470,7 @@ extension ProjectRecord: @unsafe Packed {
         tags = unsafe Array(unpacking: raw.tags, raw.n_tags)
         autoUpdated = unsafe Array(unpacking: raw.auto_updated, raw.n_auto_updated)
         origin = unsafe DeploymentOrigin?(unpacking: raw.origin)
+        source = unsafe ProjectSource?(unpacking: raw.source)
     }
 
     package func pack(into raw: inout Martlet__Project__ProjectRecord, _ arena: MessageArena) {
@@ -498,6 +503,51 @@ extension ProjectRecord: @unsafe Packed {
         unsafe raw.n_auto_updated = autoUpdated.count
         unsafe raw.auto_updated = arena.copy(autoUpdated)
         unsafe raw.origin = arena.copy(origin)
+        unsafe raw.source = arena.copy(source)
+    }
+}
+
+/// It is the client's own statement.
+package struct ProjectSource: WireMessage {
+    /// The Git remote "origin" as HOST/PATH, and after a ':' the folder in the repository. Empty
+    /// without one.
+    package var repository: String
+    /// HOST:PATH of the workstation.
+    package var folder: String
+
+    package init() { self.init(repository: "") }
+
+    package init(repository: String = "", folder: String = "") {
+        self.repository = repository
+        self.folder = folder
+    }
+}
+
+extension ProjectSource {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ProjectSource: @unsafe Packed {
+    package static var name: StaticString { "ProjectSource" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Project__ProjectSource>) {
+        unsafe martlet__project__project_source__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Project__ProjectSource) {
+        self.init()
+        repository = unsafe String(unpacking: raw.repository)
+        folder = unsafe String(unpacking: raw.folder)
+    }
+
+    package func pack(into raw: inout Martlet__Project__ProjectSource, _ arena: MessageArena) {
+        unsafe raw.repository = arena.copy(repository)
+        unsafe raw.folder = arena.copy(folder)
     }
 }
 

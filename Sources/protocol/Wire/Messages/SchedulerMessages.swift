@@ -490,6 +490,8 @@ package struct RebootRecord: WireMessage {
     /// is
     /// never granted, and its machine deletes it.
     package var calledOff: String
+    /// The cluster has no other machine, so the drain waits only for running jobs.
+    package var isAlone: Bool
 
     package init() { self.init(asked: 0) }
 
@@ -501,7 +503,8 @@ package struct RebootRecord: WireMessage {
         drainSeconds: UInt32 = 0,
         wave: UInt64 = 0,
         keepsUnits: Bool = false,
-        calledOff: String = ""
+        calledOff: String = "",
+        isAlone: Bool = false
     ) {
         self.asked = asked
         self.granted = granted
@@ -511,6 +514,7 @@ package struct RebootRecord: WireMessage {
         self.wave = wave
         self.keepsUnits = keepsUnits
         self.calledOff = calledOff
+        self.isAlone = isAlone
     }
 }
 
@@ -540,6 +544,7 @@ extension RebootRecord: @unsafe Packed {
         wave = unsafe raw.wave
         keepsUnits = unsafe raw.keeps_units != 0
         calledOff = unsafe String(unpacking: raw.called_off)
+        isAlone = unsafe raw.is_alone != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__RebootRecord, _ arena: MessageArena) {
@@ -551,6 +556,7 @@ extension RebootRecord: @unsafe Packed {
         unsafe raw.wave = wave
         unsafe raw.keeps_units = keepsUnits ? 1 : 0
         unsafe raw.called_off = arena.copy(calledOff)
+        unsafe raw.is_alone = isAlone ? 1 : 0
     }
 }
 
@@ -718,6 +724,9 @@ package struct MachineRecord: WireMessage {
     package var rollsOutConfinement: Bool
     /// When it leads, it divides a deployment into transactions that the store takes.
     package var dividesWrites: Bool
+    /// It gives containers the attached files that are in a secret, and takes
+    /// MachineCallRequest.command (machine.proto).
+    package var takesSecretFiles: Bool
 
     package init() { self.init(id: "") }
 
@@ -748,7 +757,8 @@ package struct MachineRecord: WireMessage {
         takesProjectCalls: Bool = false,
         logsRequests: Bool = false,
         rollsOutConfinement: Bool = false,
-        dividesWrites: Bool = false
+        dividesWrites: Bool = false,
+        takesSecretFiles: Bool = false
     ) {
         self.id = id
         self.boot = boot
@@ -777,6 +787,7 @@ package struct MachineRecord: WireMessage {
         self.logsRequests = logsRequests
         self.rollsOutConfinement = rollsOutConfinement
         self.dividesWrites = dividesWrites
+        self.takesSecretFiles = takesSecretFiles
     }
 }
 
@@ -825,6 +836,7 @@ extension MachineRecord: @unsafe Packed {
         logsRequests = unsafe raw.logs_requests != 0
         rollsOutConfinement = unsafe raw.rolls_out_confinement != 0
         dividesWrites = unsafe raw.divides_writes != 0
+        takesSecretFiles = unsafe raw.takes_secret_files != 0
     }
 
     package func pack(into raw: inout Martlet__Scheduler__MachineRecord, _ arena: MessageArena) {
@@ -856,6 +868,7 @@ extension MachineRecord: @unsafe Packed {
         unsafe raw.logs_requests = logsRequests ? 1 : 0
         unsafe raw.rolls_out_confinement = rollsOutConfinement ? 1 : 0
         unsafe raw.divides_writes = dividesWrites ? 1 : 0
+        unsafe raw.takes_secret_files = takesSecretFiles ? 1 : 0
     }
 }
 

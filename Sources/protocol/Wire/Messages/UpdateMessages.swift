@@ -1406,6 +1406,11 @@ package struct ConfigChange: WireMessage {
     package var selector: String
     /// "member" or "worker" if the text is for that role only.
     package var role: String
+    /// The first digits of the text's SHA-256, as in a machine's status (join.proto).
+    package var digest: String
+    /// Set if the selector also means the machines that come later. The text is then also in
+    /// "\0secrets/.cloud-configs.TEXT_ID", in 16 hexadecimal digits.
+    package var textID: UInt64
 
     package init() { self.init(rollback: false) }
 
@@ -1416,7 +1421,9 @@ package struct ConfigChange: WireMessage {
         jobSeconds: UInt32 = 0,
         confirmationSeconds: UInt32 = 0,
         selector: String = "",
-        role: String = ""
+        role: String = "",
+        digest: String = "",
+        textID: UInt64 = 0
     ) {
         self.rollback = rollback
         self.generation = generation
@@ -1425,6 +1432,8 @@ package struct ConfigChange: WireMessage {
         self.confirmationSeconds = confirmationSeconds
         self.selector = selector
         self.role = role
+        self.digest = digest
+        self.textID = textID
     }
 }
 
@@ -1453,6 +1462,8 @@ extension ConfigChange: @unsafe Packed {
         confirmationSeconds = unsafe raw.confirmation_seconds
         selector = unsafe String(unpacking: raw.selector)
         role = unsafe String(unpacking: raw.role)
+        digest = unsafe String(unpacking: raw.digest)
+        textID = unsafe raw.text_id
     }
 
     package func pack(into raw: inout Martlet__Update__ConfigChange, _ arena: MessageArena) {
@@ -1463,6 +1474,107 @@ extension ConfigChange: @unsafe Packed {
         unsafe raw.confirmation_seconds = confirmationSeconds
         unsafe raw.selector = arena.copy(selector)
         unsafe raw.role = arena.copy(role)
+        unsafe raw.digest = arena.copy(digest)
+        unsafe raw.text_id = textID
+    }
+}
+
+/// A cloud-config that a rollout has brought to all machines, or to those of a label or a pattern.
+/// The fields are as in ConfigChange.
+package struct ClusterConfig: WireMessage {
+    package var selector: String
+    package var role: String
+    package var digest: String
+    package var textID: UInt64
+    package var source: String
+
+    package init() { self.init(selector: "") }
+
+    package init(
+        selector: String = "",
+        role: String = "",
+        digest: String = "",
+        textID: UInt64 = 0,
+        source: String = ""
+    ) {
+        self.selector = selector
+        self.role = role
+        self.digest = digest
+        self.textID = textID
+        self.source = source
+    }
+}
+
+extension ClusterConfig {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ClusterConfig: @unsafe Packed {
+    package static var name: StaticString { "ClusterConfig" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ClusterConfig>) {
+        unsafe martlet__update__cluster_config__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Update__ClusterConfig) {
+        self.init()
+        selector = unsafe String(unpacking: raw.selector)
+        role = unsafe String(unpacking: raw.role)
+        digest = unsafe String(unpacking: raw.digest)
+        textID = unsafe raw.text_id
+        source = unsafe String(unpacking: raw.source)
+    }
+
+    package func pack(into raw: inout Martlet__Update__ClusterConfig, _ arena: MessageArena) {
+        unsafe raw.selector = arena.copy(selector)
+        unsafe raw.role = arena.copy(role)
+        unsafe raw.digest = arena.copy(digest)
+        unsafe raw.text_id = textID
+        unsafe raw.source = arena.copy(source)
+    }
+}
+
+/// "\0updates/cloud-configs", written with the end of a rollout. A machine is to have the last one
+/// that selects it.
+package struct ClusterConfigs: WireMessage {
+    package var configs: [ClusterConfig]
+
+    package init() { self.init(configs: []) }
+
+    package init(configs: [ClusterConfig] = []) {
+        self.configs = configs
+    }
+}
+
+extension ClusterConfigs {
+    package init(decoding body: Bytes) throws(MessageFault) {
+        self = try unsafe Self.unpacked(body)
+    }
+
+    package func encode(into bytes: inout [UInt8]) {
+        unsafe packed(into: &bytes)
+    }
+}
+
+extension ClusterConfigs: @unsafe Packed {
+    package static var name: StaticString { "ClusterConfigs" }
+    package static func start(_ raw: UnsafeMutablePointer<Martlet__Update__ClusterConfigs>) {
+        unsafe martlet__update__cluster_configs__init(raw)
+    }
+
+    package init(unpacking raw: Martlet__Update__ClusterConfigs) {
+        self.init()
+        configs = unsafe Array(unpacking: raw.configs, raw.n_configs)
+    }
+
+    package func pack(into raw: inout Martlet__Update__ClusterConfigs, _ arena: MessageArena) {
+        unsafe raw.n_configs = configs.count
+        unsafe raw.configs = arena.copy(configs)
     }
 }
 
