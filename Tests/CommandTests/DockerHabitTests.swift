@@ -25,11 +25,11 @@ import Wire
     }
 
     @Test(arguments: [
-        ("-p 80", ["PublishPort=80:80", "Port=80", "Public=80/tcp"]),
-        ("-p 8080:80", ["PublishPort=8080:80", "Port=80", "Public=8080/tcp"]),
+        ("-p 80", ["PublishPort=80:80", "Port=80"]),
+        ("-p 8080:80", ["PublishPort=8080:80", "Port=80"]),
         ("-p0.0.0.0:8080:80/tcp", ["PublishPort=8080:80", "Port=80", "Public=8080/tcp"]),
-        ("-p 54:53/udp", ["PublishPort=54:53/udp", "Port=53", "Protocol=udp", "Public=54/udp"]),
-        ("-p 90-91:80-81", ["PublishPort=90-91:80-81", "Public=90-91/tcp"]),
+        ("-p 54:53/udp", ["PublishPort=54:53/udp", "Port=53", "Protocol=udp"]),
+        ("-p 90-91:80-81", ["PublishPort=90-91:80-81"]),
         ("-p 127.0.0.1:8080:80", ["PublishPort=127.0.0.1:8080:80"]),
         ("--port 8080:80", ["PublishPort=8080:80", "Port=80"]),
         (

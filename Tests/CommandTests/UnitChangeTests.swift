@@ -203,14 +203,14 @@ private func key(_ prefix: [UInt8], _ name: String) -> [UInt8] { prefix + Array(
         #expect(stage.err.contains("the update of 'w@.service' has stopped"), "\(stage.err)")
     }
 
-    @Test(arguments: [("80", false), ("auto:80", true)])
-    func runSaysWhatOpeningItsPortTakes(port: String, needsMachines: Bool) {
+    @Test(arguments: [("80", true), ("auto:80", false)])
+    func runSaysWhoReachesItsPort(port: String, isPublished: Bool) {
         place("other.service", on: "m1", UnitReport(active: "active"))
         stage.store.set(
             key(SystemKeys.networkStatuses, "m1"), NetworkStatus(hasFirewall: true).encoded)
         #expect(stage.run("run nginx --port \(port) --no-block") == 0, "\(stage.err)")
-        #expect(stage.err.contains("firewall of 'm1'. To open it, add '--public 80'"))
-        #expect(stage.err.contains("a machine of its own") == needsMachines)
+        #expect(
+            stage.err.contains("port 80/tcp is reachable from private addresses") == isPublished)
     }
 
     @Test func aUnitWithoutAFileIsListedAndDestroyed() {

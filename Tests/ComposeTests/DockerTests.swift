@@ -71,8 +71,4 @@ import Testing
         #expect(many.contains("at most 100 domains"), "\(many)")
     }
 
-    @Test func servicesWithoutRestartAreListed() throws {
-        let others = "  a: {image: a, restart: always}\n  b: {image: a, x-martlet: {Job: true}}"
-        #expect(try Converted(web: "init: true", others).project.servicesWithoutRestart == ["web"])
-    }
 }

@@ -114,7 +114,7 @@ struct ProxyConfigTests {
         var state = cluster.state()
         state.addresses = ["10.0.0.7"]
         let text = ProxyConfig(state.sites(at: .zero), after: nil).text
-        #expect(text.contains("bind 10.0.0.7:80 ") && !text.contains("0.0.0.0"))
+        #expect(text.contains("bind 10.0.0.7:80 ") && !text.contains("bind 0.0.0.0"))
     }
 
     @Test func theSavedRecordsGiveTheSameFiles() {

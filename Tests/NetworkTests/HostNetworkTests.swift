@@ -159,7 +159,7 @@ import Wire
             try FirewallOpening($0)
         }
         var host = cluster.host("m1") { $0.openings = openings }
-        host.publicPorts = [("proxy.service", PortRange(80))]
+        host.unitPorts = [("proxy.service", PortOpening(ports: PortRange(80), reach: .everyone))]
         let ports =
             host.status(publicKey: "", firewall: host.firewall, failure: nil)?.openPorts ?? []
         #expect(

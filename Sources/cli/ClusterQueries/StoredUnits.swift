@@ -1,7 +1,8 @@
-internal import ClusterModel
-internal import ClusterOperations
+package import ClusterModel
+package import ClusterOperations
 package import CommandBase
 package import Plans
+internal import UnitFiles
 package import Wire
 
 extension CommandContext {
@@ -25,6 +26,12 @@ extension CommandContext {
         in changes: [UnitChange], of services: [ProjectService] = [], isQuiet: Bool = false
     ) throws(CommandError) {
         try ProjectConfinement.check(changes, self)
+        for change in changes where change.new?.text != change.old?.spec.text {
+            guard let bypass = UnitFile(change.new?.text ?? "").bypass(of: change.name) else {
+                continue
+            }
+            throw .failed(bypass.printable)
+        }
         let taken = try UnitChange.publicPortRefusal(in: changes, services: services) {
             kinds throws(CommandError) in
             try read(ClusterReader([], optional: kinds), "read the public ports").view
@@ -44,5 +51,13 @@ extension CommandContext {
         for warning in ports.warnings + domains.warnings where !isQuiet {
             note("warning: \(warning)")
         }
+    }
+}
+
+extension ClusterReader {
+    /// The machines and their firewalls, as far as the user may read them.
+    package static func firewalls(_ session: CommandContext) -> ClusterView {
+        let reader = ClusterReader([], optional: [.machines, .network])
+        return (try? session.read(reader, "read the firewalls").view) ?? ClusterView()
     }
 }

@@ -15,8 +15,8 @@ package struct FirewallVerb: Verb {
         entry(
             "firewall", "Show each open port, and why it is open.",
             more: """
-                All other ports are closed, except to the cluster's own machines and containers. To \
-                open one, add Public= to a unit's [X-Martlet] section, or list it in \
+                All other ports are closed, except to the cluster's own machines. A published port \
+                admits private addresses. To open it to all, publish it on 0.0.0.0, or list it in \
                 'martlet.firewall.open' of the cloud-config. The ingress applies a domain's or a \
                 port's 'allow' itself, behind the firewall; see 'martlet ingress list'.
                 """)
@@ -51,9 +51,8 @@ package struct FirewallVerb: Verb {
             for port in report.isOn
                 ? report.ports : [OpenPort(ports: "all", reason: "the firewall is off")]
             {
-                let sources =
-                    port.sources.isEmpty ? "anywhere" : port.sources.joined(separator: ", ")
-                machines[[port.ports, sources, port.reason], default: []].append(report.machine)
+                machines[[port.ports, port.clients, port.reason], default: []].append(
+                    report.machine)
             }
         }
         let rank = { (row: [String]) in (Int(row[0].prefix(while: \.isNumber)) ?? 0, row.joined()) }

@@ -28,9 +28,14 @@ package struct AcmeDirectory: Equatable, Sendable {
 
     /// Whether no public CA can certify the host.
     package static func isLocal(_ host: String) -> Bool {
+        isPrivate(host)
+            || examples.contains(host.split(separator: ".").suffix(2).joined(separator: "."))
+    }
+
+    /// Whether the name is of those that are reserved for one computer or one private network.
+    package static func isPrivate(_ host: String) -> Bool {
         let labels = host.split(separator: ".")
         return labels.count < 2 || localDomains.contains(labels[labels.count - 1])
-            || examples.contains(labels.suffix(2).joined(separator: "."))
     }
 
     /// Why no certificate is ordered for the host; nil if one is.

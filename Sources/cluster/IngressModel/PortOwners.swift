@@ -72,7 +72,7 @@ package struct PortOwners {
         where port.isWanted && !holds(port, sharedWith: rival) {
             let service = services.first { $0.unit == port.unit }?.name
             let subject = service.map { "service '\($0)'" } ?? "'\(port.unit)'"
-            let key = service != nil ? "'ports'" : port.isOfIngress ? "IngressPort=" : "Public="
+            let key = service != nil ? "'ports'" : port.isOfIngress ? "IngressPort=" : "its file"
             return "\(subject) cannot have the port \(port.text(sharedWith: rival)): it belongs to "
                 + "\(title(of: rival)), and a public port leads to one project in the whole cluster. "
                 + "Choose another in \(key), or remove it there first"

@@ -5,7 +5,7 @@ internal import ServiceRegistration
 internal import UnitFiles
 package import Wire
 
-/// Ports at which clients outside the cluster reach a unit: those of `Public=` or `IngressPort=`.
+/// Ports at which clients outside the cluster reach a unit: those of a `PortOpening` or of `IngressPort=`.
 package struct PublicPort: Equatable, Sendable {
     package let unit: String
     let numbers: ClosedRange<UInt16>
@@ -36,30 +36,30 @@ package struct PublicPort: Equatable, Sendable {
     }
 
     private static func published(by unit: String, _ desired: DesiredUnitRecord) -> [PublicPort] {
-        guard desired.text.utf8.contains("Public".utf8), let name = UnitName(exactly: unit) else {
-            return []
-        }
+        let mayPublish = ["Publi", "-p"].contains { desired.text.utf8.contains($0.utf8) }
+        guard mayPublish, let name = UnitName(exactly: unit) else { return [] }
         let file = UnitFile(desired.text)
-        let spec = UnitSpec(file, of: name)
-        let varies = file.settings.contains { $0.key == "Public" && $0.value.contains("%") }
-        let count = varies && name.isTemplate ? desired.instanceCount(spec) ?? 0 : 0
-        let opened =
-            count == 0
-            ? spec.publicPorts
-            : (1...count).flatMap { spec.resolved(for: name.instance($0)).publicPorts }
-        let publications = file.settings.filter { $0.key == "PublishPort" }.compactMap {
-            Publication($0.value)
-        }
+        let varies = file.settings.contains { $0.key.hasPrefix("Publi") && $0.value.contains("%") }
+        let count =
+            varies && name.isTemplate ? desired.instanceCount(UnitSpec(file, of: name)) ?? 0 : 0
         var seen: Set<PortRange> = []
-        return opened.filter { seen.insert($0).inserted }.flatMap { ports -> [PublicPort] in
-            let bound = publications.filter {
-                $0.ports.isUDP == ports.isUDP && $0.ports.numbers.overlaps(ports.numbers)
+        return (count == 0 ? [name] : (1...count).map { name.instance($0) }).flatMap { instance in
+            let publications = Publication.all(in: file, of: instance)
+            let opened = PortOpening.all(in: file, of: instance).filter(\.isOpen).map(\.ports)
+            return opened.filter { seen.insert($0).inserted }.flatMap { ports in
+                addresses(of: ports, in: publications).map {
+                    PublicPort(ports, of: unit, at: $0, isOfIngress: false)
+                }
             }
-            let addresses: [String?] =
-                bound.isEmpty ? [nil] : bound.filter { !$0.isLoopback }.map(\.address)
-            return addresses.map {
-                PublicPort(ports, of: unit, at: $0, isOfIngress: false)
-            }
+        }
+    }
+
+    private static func addresses(of ports: PortRange, in publications: [Publication]) -> [String?]
+    {
+        let bound = publications.filter { $0.host.overlaps(ports) }
+        guard !bound.isEmpty else { return [nil] }
+        return bound.filter { !$0.isLoopback }.map {
+            $0.address?.isUnspecified == false ? $0.address?.description : nil
         }
     }
 
@@ -87,26 +87,4 @@ package struct PublicPort: Equatable, Sendable {
         }
         return found
     }
-}
-
-/// The machine's side of a `PublishPort=`, which is `[ADDRESS:]HOST-PORTS:PORTS[/udp]`.
-private struct Publication {
-    let ports: PortRange
-    /// Nil for all, and for one that is known only on the machine.
-    let address: String?
-
-    init?(_ value: String) {
-        let parts = value.split(separator: ":", omittingEmptySubsequences: false).dropLast()
-        guard let host = parts.last,
-            let ports = try? PortRange(String(host) + (value.hasSuffix("/udp") ? "/udp" : ""))
-        else { return nil }
-        let text = parts.dropLast().joined(separator: ":").lowercased().filter {
-            !"[]".contains($0)
-        }
-        let isLiteral = text.allSatisfy { $0.isHexDigit || ".:".contains($0) }
-        self.ports = ports
-        address = isLiteral && !["", "0.0.0.0", "::"].contains(text) ? text : nil
-    }
-
-    var isLoopback: Bool { address == "::1" || address?.hasPrefix("127.") == true }
 }

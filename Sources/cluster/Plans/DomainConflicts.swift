@@ -82,7 +82,8 @@ private struct IngressUse {
         for (name, desired) in units {
             claims += DomainClaim.all(of: name.description, desired)
             let spec = UnitSpec(desired.text, of: name)
-            let udp = spec.publicPorts.filter(\.isUDP)
+            let udp = PortOpening.all(in: UnitFile(desired.text), of: name).map(\.ports).filter(
+                \.isUDP)
             for number in spec.ports where !spec.optionalPorts.contains(number) {
                 let port = PortRange(number, isUDP: udp.contains { $0.numbers.contains(number) })
                 hostPorts[port] = hostPorts[port] ?? name

@@ -1,3 +1,4 @@
+internal import Base
 internal import NetworkModel
 internal import UnitFiles
 internal import Wire
@@ -30,7 +31,7 @@ package struct Firewall: Equatable, Sendable {
 
     /// An opening for exactly the ports of SSH, a member, the ingress or a unit limits their sources.
     init(
-        _ settings: NetworkSettings, publicPorts: [(unit: String, ports: PortRange)],
+        _ settings: NetworkSettings, unitPorts: [(unit: String, opening: PortOpening)],
         isIngress: Bool, ingressPorts: [IngressPort] = [], hasPeersBehindNAT: Bool = false,
         machines: [String], range: AddressRange?
     ) {
@@ -46,7 +47,9 @@ package struct Firewall: Equatable, Sendable {
         }
         let needed =
             open + forNAT
-            + publicPorts.map { Entry(ports: $0.ports, reason: "Public= of '\($0.unit)'") }
+            + unitPorts.map { unit, opening in
+                Entry(ports: opening.ports, sources: opening.sources, reason: "the unit '\(unit)'")
+            }
         let configured = settings.openings.map { opening in
             let reasons = needed.filter { $0.ports == opening.ports }.map(\.reason)
             return Entry(
@@ -138,11 +141,13 @@ package struct Firewall: Equatable, Sendable {
         AddressFamily(range: range).map { "\($0.rawValue) saddr \(range)" }
     }
 
-    /// Some clouds also serve DNS and NTP at these addresses. 168.63.129.16 is Azure's WireServer.
+    /// Some clouds also serve DNS and NTP at these addresses.
     private static let metadata = RuleTable.Chain(
         name: "metadata",
-        rules: [
-            "ip daddr { 169.254.169.254, 168.63.129.16 }",
-            "ip6 daddr { fd00:ec2::254, fd20:ce::254, fe80::a9fe:a9fe }",
-        ].map { "\($0) tcp dport != 53 goto refuse" })
+        rules: ["meta l4proto { tcp, udp } th dport 53 return", "udp dport { 67, 123 } return"]
+            + AddressFamily.allCases.map { family in
+                let ranges = IPAddress.metadataRanges.filter { AddressFamily(range: $0) == family }
+                return "\(family.rawValue) daddr { \(ranges.joined(separator: ", ")) } "
+                    + "meta l4proto { tcp, udp } goto refuse"
+            })
 }

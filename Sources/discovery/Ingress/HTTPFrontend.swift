@@ -13,6 +13,8 @@ struct HTTPFrontend: Equatable {
     private let certificateList: ProxyFile
     /// The hosts on which a restricted path has a neighbour, and their routes in lower case.
     private var guarded: [ProxyFile] = []
+    /// Whether each route is local. Nil if none is.
+    private var localMap: ProxyFile?
 
     private static let successor = "unix@\(ProxyConfig.socketFolder)/successor.sock"
 
@@ -31,6 +33,10 @@ struct HTTPFrontend: Equatable {
                 + sites.hosts.compactMap { host in
                     host.certificate.map { "\(folder)/\($0).pem \(host.name)" }
                 })
+        if sites.routes.contains(where: \.isLocal) {
+            localMap = ProxyFile(
+                "local", sites.routes.map { "\($0.domain)/ \($0.isLocal)" }.sorted(by: >))
+        }
         let isRestricted = { (route: Sites.Route) in
             sites.policies[route.backend]?.isRestricted == true
         }
@@ -48,7 +54,9 @@ struct HTTPFrontend: Equatable {
     /// A process that stops for a shutdown has none, and serves its last requests itself.
     private static let hasSuccessor = "{ stopping } { nbsrv(\(ReadinessCheck.backend)) gt 0 }"
 
-    var files: [ProxyFile] { [hostMap, routeMap, certificateList] + guarded }
+    var files: [ProxyFile] {
+        [hostMap, routeMap, certificateList] + guarded + [localMap].compactMap { $0 }
+    }
 
     /// After a reload the old process passes further requests on its connections to the new one, because
     /// its own instances are no longer kept up to date.
@@ -62,7 +70,8 @@ struct HTTPFrontend: Equatable {
             ]
         let early =
             "http-request allow if \(HTTPFrontend.hasSuccessor) || { path \(ReadinessCheck.path) }"
-        let rules = [early] + client + challenge + routing + guards + forwardedHeaders + choice
+        let rules =
+            [early] + client + challenge + routing + locality + guards + forwardedHeaders + choice
         return listeners.edge(of: 80) + listeners.edge(of: 443)
             + section("frontend ingress", ProxyLine.directives + entrances + rules)
             + section(
@@ -116,6 +125,18 @@ struct HTTPFrontend: Equatable {
                 + "\"no service has this domain\\n\" unless { var(txn.backend) -m found }",
             "http-request redirect scheme https code 308 if { var(txn.scheme) -m str http } "
                 + "{ \(scheme) -m str https }",
+        ]
+    }
+
+    /// Anybody can send a `Host` header, so a local name does not keep the internet out by itself.
+    private var locality: [String] {
+        guard let localMap else { return [] }
+        let clients = (IPAddress.privateRanges + ["127.0.0.0/8", "::1"]).joined(separator: " ")
+        return [
+            "http-request return status 403 content-type text/plain string "
+                + "\"this name is served only to private addresses\\n\" "
+                + "if { var(txn.route),map_beg(\(localMap.path)) -m str true } "
+                + "!{ var(txn.client) -m ip \(clients) }"
         ]
     }
 

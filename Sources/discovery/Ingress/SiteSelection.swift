@@ -60,7 +60,10 @@ struct SiteSelection {
                 guard let domain = try? ServiceDomain(host + rule.path), domain.host == host,
                     let backend = addBackend(of: domain, rule, record)
                 else { continue }
-                sites.routes.append(Sites.Route(domain: domain.description, backend: backend))
+                let staysLocal =
+                    AcmeDirectory.isPrivate(host) && rule.knownOptions?.allowed.isEmpty != false
+                sites.routes.append(
+                    Sites.Route(domain: domain.description, backend: backend, isLocal: staysLocal))
             }
         }
     }

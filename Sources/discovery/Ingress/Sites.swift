@@ -15,6 +15,8 @@ package struct Sites: Equatable, Sendable {
         /// "HOST" or "HOST/PATH".
         var domain: String
         var backend: String
+        /// Its name means nothing on the internet, and it has no `allow`.
+        var isLocal = false
     }
 
     struct Server: Hashable {

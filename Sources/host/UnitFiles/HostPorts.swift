@@ -52,9 +52,8 @@ package struct HostPorts: Equatable, Sendable {
 
     /// Finds "8080:80" or "${MARTLET_PORT}:80" in the command of a unit that runs podman itself.
     private static func publishedPorts(in file: UnitFile) -> [String: UInt16] {
-        let words = file.commands.flatMap { $0.split { " =\"'".contains($0) } }
-        let published = zip(words, words.dropFirst()).filter { ["-p", "--publish"].contains($0.0) }
-            .map { $0.1.split { ":/".contains($0) } }.filter { $0.count > 1 }
+        let published = file.publishArguments.map { $0.split { ":/".contains($0) } }
+            .filter { $0.count > 1 }
         var ports: [String: UInt16] = [:]
         for setting in file.settings.filter({ $0.isServiceOption && $0.key == "Port" }).prefix(
             Limits.list)

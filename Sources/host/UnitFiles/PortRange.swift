@@ -30,7 +30,11 @@ package struct PortRange: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "\(span)/\(transport)" }
 
-    func overlaps(_ other: PortRange) -> Bool {
+    package func covers(_ other: PortRange) -> Bool {
+        isUDP == other.isUDP && other.numbers.clamped(to: numbers) == other.numbers
+    }
+
+    package func overlaps(_ other: PortRange) -> Bool {
         isUDP == other.isUDP && numbers.overlaps(other.numbers)
     }
 }

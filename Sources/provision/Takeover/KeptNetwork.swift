@@ -203,14 +203,7 @@ extension JSON {
 
 extension String {
     /// Whether this IP address is of a range that the internet does not route.
-    var isPrivateAddress: Bool {
-        guard let address = IPv4Address(self) else {
-            return SocketAddress(literal: self, port: 0).map { $0.octets[0] & 0xFE == 0xFC }
-                ?? false
-        }
-        return ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]
-            .contains { AddressRange($0)?.contains(address) == true }
-    }
+    var isPrivateAddress: Bool { IPAddress(self)?.isPrivate == true }
 
     var isIPv6Address: Bool { contains(":") }
 }

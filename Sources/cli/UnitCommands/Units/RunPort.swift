@@ -8,14 +8,10 @@ struct RunPort {
     let publication: String
     /// The container's port, if it can be that of a service.
     let service: PortRange?
-    /// The machine's ports that are opened in the firewall.
+    /// The machine's ports that are opened to all addresses.
     let opened: PortRange?
-    /// For `--port`, the port that `--public` would open.
-    let clusterPort: UInt16?
-    /// Whether the machine's port is chosen when an instance starts.
-    var isAutomatic: Bool { !publication.contains(":") && opened == nil }
 
-    /// `PORT`, `HOST-PORT:PORT` or `auto:PORT`, for the cluster's own machines.
+    /// `PORT`, `HOST-PORT:PORT` or `auto:PORT`.
     init(port text: String) throws(CommandError) {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         let numbers = parts.map { UInt16($0) ?? 0 }
@@ -28,7 +24,7 @@ struct RunPort {
         publication = numbers[0] > 0 ? "\(numbers[0]):\(container)" : "\(container)"
         service = PortRange(container)
         opened = nil
-        clusterPort = numbers[0] > 0 ? numbers[0] : container
+
     }
 
     /// Docker's `[[ADDRESS:]HOST-PORT:]PORT[/PROTOCOL]`, where ports may be ranges. Without a host
@@ -56,7 +52,6 @@ struct RunPort {
         let ports = "\(host.span):\(container.span)" + (container.isUDP ? "/udp" : "")
         publication = isLoopback ? "\(address):\(ports)" : ports
         service = isLoopback || container.numbers.count > 1 ? nil : container
-        opened = isLoopback ? nil : host
-        clusterPort = nil
+        opened = isLoopback || address.isEmpty ? nil : host
     }
 }

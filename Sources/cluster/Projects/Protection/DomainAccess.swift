@@ -1,4 +1,5 @@
 internal import Base
+internal import ClusterModel
 internal import ServiceRegistration
 internal import UnitFiles
 
@@ -10,8 +11,8 @@ struct DomainAccess {
     private var byHost: [String: [ServiceDomain]] = [:]
     private var byService: [String: [ServiceDomain]] = [:]
     private var claims: [(domain: ServiceDomain, service: String)] = []
-    /// The ports that the services' own machines open, where no restriction applies.
-    private var published: [(ports: PortRange, service: String)] = []
+    /// The ports of the services' own machines, where no `allow` applies.
+    private var published: [(opening: PortOpening, service: String)] = []
 
     init(_ units: [ServiceUnit]) {
         // Of two units that set one option of a domain, the first by name counts.
@@ -24,7 +25,7 @@ struct DomainAccess {
                 byService[unit.service, default: []].append(entry.domain)
                 claims.append((entry.domain, unit.service))
             }
-            published += unit.spec.publicPorts.map { ($0, unit.service) }
+            published += unit.openings.map { ($0, unit.service) }
         }
     }
 
@@ -66,21 +67,31 @@ struct DomainAccess {
 
     /// A phrase for each way in which more clients would reach a service.
     func losses(to next: DomainAccess) -> [String] {
-        let bypasses = next.published.compactMap { loss(byPublishing: $0.ports, for: $0.service) }
+        let bypasses = next.published.compactMap { loss(by: $0.opening, for: $0.service) }
         return (lossesAtIngress(to: next) + bypasses).withoutRepeats
     }
 
-    /// It takes the number of a restricted port, or opens a service that has only restricted ones.
-    private func loss(byPublishing ports: PortRange, for service: String) -> String? {
-        let own = published.filter { $0.service == service }.map(\.ports)
-        guard !own.contains(ports) else { return nil }
+    /// It admits more than it did, takes the number of a restricted port, or opens a service that has
+    /// only restricted ones.
+    private func loss(by opening: PortOpening, for service: String) -> String? {
+        let (own, ports) = (
+            published.filter { $0.service == service }.map(\.opening), opening.ports
+        )
+        guard opening.isOpen else { return nil }
+        let clients = opening.reach == .everyone ? "all addresses" : opening.reach.clients
+        if let present = own.first(where: { $0.ports == ports }) {
+            let isWider = opening.reach == .everyone && present.reach == .privateAddresses
+            return isWider
+                ? "opens the port \(ports) of '\(service)' to \(clients), and not only to private ones"
+                : nil
+        }
         let same = claims.map(\.domain).filter {
             $0.port?.isUDP == ports.isUDP && $0.port?.numbers.overlaps(ports.numbers) == true
         }
         let others = own.isEmpty ? (byService[service] ?? []).filter { $0.port != nil } : []
         let lists = (same.isEmpty ? others : same).compactMap(serving).map(\.allowed)
         guard let allowed = lists.first, !lists.contains([]) else { return nil }
-        return "publishes the port \(ports) of '\(service)' to all addresses, and not only to "
+        return "publishes the port \(ports) of '\(service)' to \(clients), and not only to "
             + allowed.joined(separator: ", ")
     }
 

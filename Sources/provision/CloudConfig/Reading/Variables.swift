@@ -44,7 +44,8 @@ package struct Variables: Equatable, Sendable {
                 $0.contains(":") != name.isIPv4 && !$0.hasPrefix("169.254.")
             }
             values[name] =
-                family.first { Variables.isPrivate($0) == name.isPrivate } ?? family.first
+                family.first { (Names.address($0)?.isPrivate == true) == name.isPrivate }
+                ?? family.first
         }
     }
 
@@ -60,16 +61,6 @@ package struct Variables: Equatable, Sendable {
     /// By their environment names.
     package var environment: [String: String] {
         Dictionary(uniqueKeysWithValues: values.map { ($0.environment, $1) })
-    }
-
-    /// RFC 1918, RFC 6598 and RFC 4193.
-    private static func isPrivate(_ address: String) -> Bool {
-        guard let octets = Names.address(address)?.bytes else { return false }
-        guard octets.count == 4 else { return octets[0] >> 1 == 0x7E }
-        switch (octets[0], octets[1]) {
-        case (10, _), (172, 16...31), (192, 168), (100, 64...127): return true
-        default: return false
-        }
     }
 
     /// `text` with its variables replaced, and their names. One without a value stays as it is.

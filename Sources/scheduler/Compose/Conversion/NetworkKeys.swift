@@ -1,3 +1,4 @@
+internal import Base
 internal import UnitFiles
 
 /// An entry of `ports` or `expose`.
@@ -7,9 +8,16 @@ struct PortMapping {
     var host: PortRange?
     /// Nil for all addresses.
     var address: String?
+    /// The entry names all addresses, as "0.0.0.0:25:25" does.
+    var isForAll = false
     var node: Node
 
     var isLoopback: Bool { address == "::1" || address?.hasPrefix("127.") == true }
+
+    /// Whether the entry says that the internet is to reach it.
+    var isPublic: Bool {
+        isForAll || !isLoopback && address.flatMap { IPAddress($0) }?.isPrivate == false
+    }
 
     init(port node: Node) throws {
         try node.allow([
@@ -22,7 +30,8 @@ struct PortMapping {
             host = try PortMapping.range("\(published)/\(transport)", node)
         }
         address = try node["host_ip"]?.text()
-        if ["", "0.0.0.0", "::"].contains(address) { address = nil }
+        isForAll = ["0.0.0.0", "::"].contains(address)
+        if isForAll || address == "" { address = nil }
         if let address,
             !address.unicodeScalars.allSatisfy({
                 $0.properties.isASCIIHexDigit || $0.isOne(of: ".:")
@@ -71,7 +80,13 @@ extension ServiceConverter {
                 continue
             }
             if networkMode == "host" {
-                if !port.isLoopback { add("X-Martlet", "Public", "\(port.container)", port.node) }
+                if port.isPublic {
+                    add("X-Martlet", "Public", "\(port.container)", port.node)
+                } else if !port.isLoopback {
+                    // podman does not get it; it only opens the firewall.
+                    let ports = "\(port.container.span):\(port.container)"
+                    add("Container", "PublishPort", ports, port.node)
+                }
             } else if !hasOwnNetwork {
                 throw fail(
                     "it has no network of its own; move 'ports' to the service that has",
@@ -120,7 +135,7 @@ extension ServiceConverter {
         add(
             "Container", "PublishPort",
             "\(address)\(host.span):\(port.container.span)\(host.isUDP ? "/udp" : "")", port.node)
-        if !port.isLoopback {
+        if port.isPublic {
             add("X-Martlet", "Public", host.isUDP ? "\(host)" : host.span, port.node)
         }
         if let address = port.address, !port.isLoopback {

@@ -61,8 +61,8 @@ struct UnitAddresses {
         }
     }
 
-    func open(_ ports: [PortRange], of unit: String) throws(SmallFile.Fault) {
-        try write(ports.map(\.description), of: unit, in: publicPorts)
+    func open(_ ports: [PortOpening], of unit: String) throws(SmallFile.Fault) {
+        try write(ports.compactMap(\.line), of: unit, in: publicPorts)
     }
 
     func join(_ named: UnitNetworks?, _ unit: String) throws(SmallFile.Fault) {
