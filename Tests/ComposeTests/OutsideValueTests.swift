@@ -15,17 +15,18 @@ import Testing
         ("environment: {MAIL: mine}, env_file: web.env", []),
         ("extends: base", ["A"]),
     ])
-    func onlyTheirVariablesAreSecret(keys: String, names: [String]) throws {
+    func onlyTheirVariablesAreFromOutside(keys: String, names: [String]) throws {
         let converted = try Converted(
             web: keys, "  base: {image: a, environment: {A: $PORT}}", files: files)
-        #expect(try converted.unit().secretVariables == Set(names))
+        #expect(try converted.unit().outsideVariables == Set(names))
     }
 
     @Test func soAreThoseOfARun() throws {
         var run = ComposeRun("web")
         run.environment = ["TOKEN=planted"]
         let project = try Converted(web: "environment: {A: $PORT, B: b}", files: files).project
-        #expect(try project.convert(run, .init()).secretVariables == ["A", "TOKEN"])
+        let unit = try project.convert(run, .init())
+        #expect(unit.outsideVariables == ["A", "TOKEN"] && unit.variables == ["A", "B", "TOKEN"])
     }
 
     @Test(arguments: [

@@ -193,15 +193,6 @@ import UnitFiles
             ])
     }
 
-    @Test(arguments: [".env", "key", "other"]) func aSecretInAnImageGetsAWarning(file: String)
-        throws
-    {
-        let converted = try Converted(
-            web: "volumes: ['.:/a:ro'], secrets: [s]", "secrets: {s: {file: key}}",
-            files: ["a": large, file: ""])
-        #expect(converted.messages.contains("as an image with './\(file)'") == (file != "other"))
-    }
-
     @Test func aVolumeOrAnEarlierReleaseRulesOutAnImage() throws {
         let (keys, files) = ("volumes: ['./site:/a:ro']", ["site/Dockerfile": large])
         var earlier = ComposeConversion.Inputs()

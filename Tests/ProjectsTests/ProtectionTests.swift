@@ -9,13 +9,17 @@ import Wire
 @testable import Projects
 
 /// A project whose variables and secrets go the way that `up` takes them.
-private struct Shop {
+struct Shop {
     var cluster = TestCluster()
     /// The variables that come from `.env`.
     var outside: Set<String> = ["KEY", "OLD", "EDITION"]
+    /// It deploys as 66f1161e did, which concealed only those.
+    var isReleased = false
+    var source = ProjectSource(folder: "laptop:/shop")
 
     init() {
-        let machine = MachineRecord(runsProjects: true, takesSecretVariables: true)
+        let machine = MachineRecord(
+            runsProjects: true, takesSecretVariables: true, takesSecretFiles: true)
         cluster.put(SystemKeys.machines + "m1".utf8, machine.encoded)
     }
 
@@ -38,11 +42,14 @@ private struct Shop {
                 name, "ok 0",
                 lines.replacing(";", with: "\n").replacing(
                     "@token", with: request.secrets.names["token"]!))
-            try request.secrets.conceal(outside, in: &service)
+            let literals = isReleased ? [] : Set(PlainVariables(service.text).values.keys)
+            let wanted = Concealment(outside: outside, literals: literals, takesFiles: !isReleased)
+            try request.secrets.conceal(wanted, in: &service)
             request.services.append(service)
         }
         request.removesOrphans = true
         request.origin.commit = commit
+        request.source = isReleased ? nil : source
         return try DeploymentPlan(request, cluster.view, id: cluster.second + 1, at: cluster.now)
     }
 
@@ -295,8 +302,8 @@ private let opensToAll = "opens the domain 'a.test' to all addresses, and not on
         #expect(
             plan.values(of: plan.entries[0]).map(\.text) == [
                 "Backup: (none) -> 1h", "MemoryMax: 256M -> 512M", "Standby: 15s -> (none)",
-                "LEVEL: l1 -> l2",
             ])
+        #expect(plan.entries[0].details.contains("Environment (DB_PASSWORD KEY LEVEL SK URL)"))
     }
 
     @Test func noVariableIsShownWhileThoseFromOutsideArePlain() throws {

@@ -42,7 +42,7 @@ import Wire
         var (service, wanted) = (
             service, ProjectSecrets([], stored: secrets, owned: cluster.record?.secrets ?? [])
         )
-        try wanted.conceal(hiding, in: &service)
+        try wanted.conceal(Concealment(outside: hiding), in: &service)
         let plan = try cluster.up([service]) { $0.secrets = wanted }
         cluster.settle()
         return plan
@@ -76,7 +76,7 @@ import Wire
     @Test func theUnitDoesNotDependOnTheValues() throws {
         let texts = try ["A=one", "A=two"].map {
             var (service, secrets) = (web($0), ProjectSecrets())
-            try secrets.conceal(["A"], in: &service)
+            try secrets.conceal(Concealment(outside: ["A"]), in: &service)
             return service.text
         }
         #expect(texts[0] == texts[1] && texts[0].contains("\nSecretEnvironment=A:1\n"))
@@ -141,13 +141,17 @@ import Wire
         #expect(values.count == 1 && (desired.earlierRun?.version != version) == runs)
     }
 
+    private var obstacle: String? {
+        Concealment.obstacles(forProject: "shop", in: cluster.view).variables
+    }
+
     @Test mutating func anEarlierReleaseHoldsBackOnlyAProjectWithoutSecretVariables() throws {
         let new = MachineRecord(runsProjects: true, takesSecretVariables: true)
         cluster.put(SystemKeys.machines + "m2".utf8, new.encoded)
-        #expect(ProjectSecrets.obstacle(toVariablesOf: "shop", cluster.view) == "m1")
+        #expect(obstacle == "m1")
         try up(web("A=1"))
-        #expect(ProjectSecrets.obstacle(toVariablesOf: "shop", cluster.view) == nil)
+        #expect(obstacle == nil)
         cluster.put(SystemKeys.machines + "m2".utf8, nil)
-        #expect(ProjectSecrets.obstacle(toVariablesOf: "shop", cluster.view) == "m1")
+        #expect(obstacle == "m1")
     }
 }

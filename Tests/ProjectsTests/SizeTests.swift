@@ -90,7 +90,7 @@ extension TestCluster {
                 shape.name(number), crashes && number == count - 1 ? "crash" : "ok \(edition) 0",
                 after: needed.reduce(into: [:]) { $0[shape.name($1)] = .serviceHealthy },
                 "Environment=EDITION=\(edition)\n" + shape.options(of: number, request.secrets))
-            try request.secrets.conceal(["EDITION"], in: &service)
+            try request.secrets.conceal(Concealment(outside: ["EDITION"]), in: &service)
             request.services.append(service)
         }
         return try DeploymentPlan(request, view, id: 1 + second, at: now)

@@ -17,6 +17,7 @@ package final class RemoteCommand {
     private let machine: String
     private let address: Address
     private let hasTerminal: Bool
+    private let hidesCommand: Bool
     private var outcome: Result<UInt32, ClientFailure>?
     private var remoteCall: TicketedCall?
     private var input: StandardInputReader?
@@ -36,6 +37,7 @@ package final class RemoteCommand {
         self.session = session
         (self.what, source) = (what, session.terminal.input)
         self.machine = machine
+        hidesCommand = view.machines[machine]?.takesSecretFiles == true
         client = try session.client()
         address = try CommandError.mapping(view.agentAddress(of: machine))
         hasTerminal =
@@ -59,6 +61,7 @@ package final class RemoteCommand {
         defer { interrupt.close() }
         let call = TicketedCall(
             client, to: address, purpose, on: machine, ticket, hasTerminal ? window : nil,
+            hidesCommand: hidesCommand,
             onOutput: { [weak self] in self?.unwritten.append($0) },
             then: { [weak self] in self?.outcome = $0 }
         )

@@ -30,6 +30,7 @@ final class ShellCall {
         call = TicketedCall(
             try shell.session.client(), to: address, purpose, on: shell.machine,
             CallTicket(arguments: arguments),
+            hidesCommand: shell.view.machines[shell.machine]?.takesSecretFiles == true,
             onOutput: { [weak self] part in
                 guard let self else { return }
                 output += part.output

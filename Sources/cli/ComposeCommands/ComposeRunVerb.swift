@@ -65,6 +65,10 @@ package struct ComposeRunVerb: Verb {
         draft.buildOptions = .init(isForced: build, progress: self.project.progress)
         // The service's own plan is never stored. It finds what would keep the service from running.
         let preview = try draft.plan()
+        if let stranger = draft.stranger {
+            session.note("warning: \(stranger.printable)")
+            try session.confirm(yes, "run it with that project's data")
+        }
         var unstored = OneOffRun.Secrets([], lease: 0)
         _ = try draft.unit(for: run, secrets: &unstored, view)
         try draft.findImages(building: !noBuild, mayBeMissing: false)

@@ -61,8 +61,8 @@ package struct ComposeConvertVerb: Verb {
                 "'martlet compose up' pushes '\(image.shownPath.printable)' as an image, and names it here by its digest."
             )
         }
-        if !unit.secretVariables.isEmpty {
-            let names = unit.secretVariables.sorted().joined(separator: ", ").printable
+        if !unit.outsideVariables.isEmpty {
+            let names = unit.outsideVariables.sorted().joined(separator: ", ").printable
             lines.append("'martlet compose up' moves the values of \(names) into a secret.")
         }
         if !unit.dependencies.isEmpty {

@@ -13,8 +13,9 @@ extension Redactor {
         learn(value: text[...])
         if let json = try? JSON(parsing: bytes) { return learn(json) }
         if case let secret = SecretValues(parsing: bytes),
-            secret.variables.contains(where: { $0.version > 0 })
+            secret.variables.contains(where: { $0.version > 0 }) || !secret.fileContents.isEmpty
         {
+            for content in secret.fileContents { learn(attachedFile: content) }
             for value in secret.values.values.map({ String(decoding: $0, as: UTF8.self) }).sorted()
             {
                 learnParts(ofURL: value[...])

@@ -47,7 +47,8 @@ enum CopyUnit {
     private static func isKept(_ setting: UnitFile.Setting) -> Bool {
         keptKeys[setting.section]?.contains(setting.key) == true
             || setting.key == "PodmanArgs" && keptArguments.contains(where: setting.value.hasPrefix)
-            || setting.section == RelativeMount.section || setting.section.hasPrefix("X-File")
+            || setting.isValuesSecret || setting.section == RelativeMount.section
+            || setting.section.hasPrefix("X-File")
     }
 }
 

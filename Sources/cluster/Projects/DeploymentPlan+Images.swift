@@ -1,3 +1,4 @@
+internal import Base
 internal import UnitFiles
 internal import Wire
 
@@ -23,14 +24,24 @@ extension DeploymentPlan.Entry {
             .sorted()
     }
 
-    /// `changes` for people, with the names of variables and a new digest.
+    /// The targets of the attached files that differ.
+    private var changedFiles: [String] {
+        let mounts = [stored, wanted].map {
+            (try? FileMount.all(in: UnitFile($0?.text ?? ""))) ?? []
+        }
+        let changed =
+            mounts[0].filter { !mounts[1].contains($0) }
+            + mounts[1].filter { !mounts[0].contains($0) }
+        return changed.map(\.target).withoutRepeats.sorted()
+    }
+
+    /// `changes` for people, with the names of variables and files, and a new digest.
     package var details: [String] {
         let changes = changes.map { key in
-            guard key == "Environment", case let names = changedVariables, !names.isEmpty else {
-                return key
-            }
+            let names = key == "Environment" ? changedVariables : key == "File" ? changedFiles : []
+            guard !names.isEmpty else { return key }
             return
-                "Environment (\(names.prefix(5).joined(separator: " "))\(names.count > 5 ? " …" : ""))"
+                "\(key) (\(names.prefix(5).joined(separator: " "))\(names.count > 5 ? " …" : ""))"
         }
         guard let (old, new) = imageChange else { return changes }
         let from = old.map { ServiceImage.shortened($0) + " to " } ?? ""

@@ -25,9 +25,11 @@ extension DeploymentPlan {
         let present = Dictionary(old.map { ($0.service, $0) }) { first, _ in first }
         var (phrases, added) = ([String](), [ServiceUnit]())
         for unit in new {
+            let literals = unit.literals(secrets.stored).keys.sorted()
+            let outside = present[unit.service].map { $0.variables(secrets.stored) }
             let names =
-                present[unit.service].map(unit.plainVariables(secretIn:))
-                ?? replaced.formerSecrets(of: unit)
+                outside.map { values in literals.filter { values[$0] != nil } }
+                ?? replaced.formerSecrets(of: unit.service, among: literals)
             if !names.isEmpty {
                 let list = names.map { "'\($0)'" }.abridged
                 phrases.append(
@@ -37,9 +39,11 @@ extension DeploymentPlan {
             }
         }
         guard !added.isEmpty else { return phrases }
-        let inUse = uses(old) + SecretUse.plain(of: old)
+        let inUse = uses(old) + SecretUse.literals(of: old, secrets.stored)
         return phrases
-            + replaced.returning(SecretUse.plain(of: added), after: inUse, others: []).returnPhrases
+            + replaced.returning(
+                SecretUse.literals(of: added, secrets.stored), after: inUse, others: []
+            ).returnPhrases
     }
 
     /// The same for the new restrictions and secrets that go again if the deployment fails. They may be
@@ -57,7 +61,9 @@ extension DeploymentPlan {
         let (old, wanted) = (presentUnits, uses(units(\.wanted)))
         // A default counts once a secret value has replaced it.
         let places = Set(wanted.map(\.place))
-        let defaults = SecretUse.plain(of: old).filter { places.contains($0.place) }
+        let defaults = SecretUse.literals(of: old, secrets.stored).filter {
+            places.contains($0.place)
+        }
         next.add(ReplacedSecrets.replaced(uses(old) + defaults, by: wanted))
         guard next != replacedSecrets else { return nil }
         let key = keys.secret(ReplacedSecrets.name)
@@ -71,7 +77,7 @@ extension DeploymentPlan {
     }
 
     /// What a failed deployment has written is on its way out.
-    private var presentUnits: [ServiceUnit] {
+    var presentUnits: [ServiceUnit] {
         units { previous.phase == .rollingBack ? $0.before : $0.stored }
     }
 
@@ -97,17 +103,12 @@ extension DeploymentPlan {
             guard ofVariables.contains(stem) else {
                 return [SecretUse.digest(SecretUse.title(ofSecret: name), value)]
             }
-            return SecretValues(parsing: value).values.sorted { $0.key < $1.key }.map {
-                SecretUse.digest(SecretUse.title(ofVariable: $0.key), $0.value)
-            }
+            let secret = SecretValues(parsing: value)
+            let literals = secret.literals
+            return secret.values.filter { !literals.contains($0.key) }.sorted { $0.key < $1.key }
+                .map {
+                    SecretUse.digest(SecretUse.title(ofVariable: $0.key), $0.value)
+                }
         }
-    }
-}
-
-extension ServiceUnit {
-    fileprivate func plainVariables(secretIn old: ServiceUnit) -> [String] {
-        let lost = Set(old.file.secretVariables.map(\.name)).subtracting(
-            file.secretVariables.map(\.name))
-        return lost.isEmpty ? [] : lost.intersection(PlainVariables(text).values.keys).sorted()
     }
 }

@@ -5,7 +5,7 @@ internal import Wire
 
 /// The old and the new value of a setting that is not secret.
 package struct ChangedValue: Equatable {
-    /// A key of the unit file, or the name of a variable.
+    /// A key of the unit file.
     let setting: String
     /// Nil if it is not set. Of a setting with several lines, these have only those that differ.
     let old: String?
@@ -21,7 +21,7 @@ package struct ChangedValue: Equatable {
     }
 }
 
-/// A plan ends up in the logs of CI, so it shows only the values that cannot be a credential.
+/// A plan ends up in the logs of CI, so it shows only the settings that cannot hold a credential.
 extension DeploymentPlan {
     package func values(of entry: Entry) -> [ChangedValue] {
         let replaced = {
@@ -30,10 +30,7 @@ extension DeploymentPlan {
         guard entry.action != nil, let wanted = entry.wanted,
             let stored = entry.stored ?? replaced()?.stored
         else { return [] }
-        // While an earlier release runs, the values from outside the Compose file are plain too.
-        let mayShowVariables = ProjectSecrets.obstacle(toVariablesOf: keys.project, view) == nil
         return ChangedValue.settings(from: UnitFile(stored.text), to: UnitFile(wanted.text))
-            + (mayShowVariables ? ChangedValue.variables(from: stored.text, to: wanted.text) : [])
     }
 }
 
@@ -54,12 +51,7 @@ extension ChangedValue {
         LifecycleOptions.section, LifecycleOptions.updateSection, UnitNetworks.section,
         LogBudget.section,
     ]
-    /// Besides those of `SecretVariable.isSecret`.
-    private static let secretWords = [
-        "pass", "pw", "key", "salt", "pepper", "auth", "dsn", "pin", "private", "cert", "seed",
-        "sign", "hash", "licen", "cookie", "jwt", "hook", "code", "psk", "otp",
-    ]
-    private static let (longestSetting, longestVariable, longestWord) = (200, 40, 15)
+    private static let longestSetting = 200
 
     fileprivate static func settings(from old: UnitFile, to new: UnitFile) -> [ChangedValue] {
         let sides = [old, new].map { file in
@@ -76,7 +68,7 @@ extension ChangedValue {
 
     private static func isShown(_ setting: UnitFile.Setting) -> Bool {
         guard !setting.section.hasPrefix("X-File"), setting.section != RelativeMount.section,
-            !setting.value.hasSuffix(":" + SecretVariable.credential)
+            !setting.isValuesSecret
         else { return false }
         return shownKeys.contains(setting.key) || shownSections.contains(setting.section)
     }
@@ -95,27 +87,4 @@ extension ChangedValue {
         return text.count > longestSetting ? text.prefix(longestSetting) + " …" : text
     }
 
-    /// Only those that the new file has in plain text: a unit of an earlier release does not say which
-    /// of its own came from outside the Compose file.
-    fileprivate static func variables(from old: String, to new: String) -> [ChangedValue] {
-        let before = PlainVariables(old).values
-        let secret = Set(UnitFile(old).secretVariables.map(\.name))
-        return PlainVariables(new).values.sorted { $0.key < $1.key }.compactMap { name, value in
-            let texts = [before[name], value].map { $0.map { String(decoding: $0, as: UTF8.self) } }
-            guard before[name] != value, !secret.contains(name),
-                texts.allSatisfy({ isHarmless(name, $0 ?? "") })
-            else { return nil }
-            return ChangedValue(setting: name, old: texts[0], new: texts[1])
-        }
-    }
-
-    /// Compose files have passwords in plain text too. A doubt hides the value.
-    private static func isHarmless(_ name: String, _ value: String) -> Bool {
-        let lower = name.lowercased()
-        let words = value.split { !$0.isLetter && !$0.isNumber }
-        return !SecretVariable.isSecret(name: name) && !secretWords.contains { lower.contains($0) }
-            && value.count <= longestVariable && words.allSatisfy { $0.count <= longestWord }
-            && words.joined().count(where: \.isNumber) <= longestWord
-            && value.allSatisfy { $0.isLetter || $0.isNumber || "-_.,:/".contains($0) }
-    }
 }

@@ -5,22 +5,28 @@ package import Wire
 
 /// Moves into secrets the values that earlier deployments have left in a project's history.
 ///
-/// Those versions stay able to run. Which of their variables came from outside the Compose file is
-/// not recorded, so it takes those that are secret now. From a version without any secret variable
-/// it also takes those that the service no longer has.
+/// Those versions stay able to run. The earliest have no secret, and do not say which of their variables
+/// came from outside the Compose file. Those count that do now, and those that the service no longer has.
 package struct HistoryConcealment {
     private let history: DeploymentHistory
     /// The present units, by service.
-    private let files: [String: UnitFile]
+    private let present: [String: ServiceUnit]
+    /// `up` has concealed all values of the present units, and the machines can run them so.
+    private let takesAll: Bool
 
-    /// Nil unless the project has secret variables and a history.
+    /// Nil unless the project has a history, and values in secrets.
     package init?(of project: String, _ view: ClusterView) {
         history = DeploymentHistory(of: project, view)
-        files = (view.projects[project]?.services ?? []).reduce(into: [:]) {
-            $0[$1.name] = UnitFile(view.desiredStates[$1.unit]?.text ?? "")
+        guard history.entries.count > 1, let record = view.projects[project] else { return nil }
+        present = record.services.reduce(into: [:]) { units, service in
+            guard let name = UnitName(exactly: service.unit) else { return }
+            let text = view.desiredStates[service.unit]?.text ?? ""
+            units[service.name] = ServiceUnit(service.name, name, text: text)
         }
-        guard history.entries.count > 1,
-            files.values.contains(where: { !$0.secretVariables.isEmpty })
+        takesAll =
+            record.source != nil && !view.machines.isEmpty
+            && view.machines.values.allSatisfy(\.takesSecretFiles)
+        guard takesAll || present.values.contains(where: { !$0.file.secretVariables.isEmpty })
         else { return nil }
     }
 
@@ -54,12 +60,15 @@ package struct HistoryConcealment {
         guard let old = DeployedUnits(stored: pair.value) else { return nil }
         var (entry, units, secrets) = (entry, old, secrets)
         let isPlain = old.units.map { UnitFile($0.state?.text ?? "").secretVariables.isEmpty }
-        for (index, unit) in old.units.enumerated() where isPlain[index] {
-            let (service, text) = (unit.service?.name ?? "", unit.state?.text ?? "")
-            let names = exposed(in: text, of: service, takesRemoved: !isPlain.contains(false))
-            if let text = try? secrets.concealing(names, in: text, of: service) {
-                units.units[index].state?.text = text
+        for (index, stored) in old.units.enumerated() {
+            guard let service = stored.service, let name = UnitName(exactly: service.unit) else {
+                continue
             }
+            let unit = ServiceUnit(service.name, name, text: stored.state?.text ?? "")
+            guard let wanted = exposed(in: unit, secrets, takesRemoved: !isPlain.contains(false)),
+                let text = try? secrets.concealing(wanted, in: unit)
+            else { continue }
+            units.units[index].state?.text = text
         }
         guard units != old else { return nil }
         let others = DeployedUnits(stored: parts.filter { $0.key != pair.key }.flatMap(\.value))
@@ -82,10 +91,24 @@ package struct HistoryConcealment {
             compare: unchanged, success: keys.writes(ofParts: old, version: entry.version))
     }
 
-    private func exposed(in text: String, of service: String, takesRemoved: Bool) -> Set<String> {
-        let secret = Set((files[service]?.secretVariables ?? []).map(\.name))
-        guard takesRemoved else { return secret }
-        let plain = PlainVariables(UnitFile.text(of: files[service]?.settings ?? [])).values
-        return secret.union(PlainVariables(text).values.keys.filter { plain[$0] == nil })
+    /// Nil if it has nothing in plain text that the present unit would conceal.
+    private func exposed(in unit: ServiceUnit, _ secrets: ProjectSecrets, takesRemoved: Bool)
+        -> Concealment?
+    {
+        let now = present[unit.service]
+        let names = Set(PlainVariables(unit.text).values.keys)
+            .subtracting(PlainVariables(now?.text ?? "").values.keys)
+        var wanted = Concealment(literals: takesAll ? names : [])
+        if unit.file.secretVariables.isEmpty {
+            let literals = now?.literals(secrets.stored) ?? [:]
+            let outside = now?.variables(secrets.stored) ?? [:]
+            wanted.outside = names.filter {
+                outside[$0] != nil || takesRemoved && literals[$0] == nil
+            }
+        }
+        let mounts = takesAll ? (try? FileMount.all(in: unit.file)) ?? [] : []
+        wanted.takesFiles = mounts.contains { $0.secretVersion == nil && !$0.packed.isEmpty }
+        return wanted.outside.isEmpty && wanted.literals.isEmpty && !wanted.takesFiles
+            ? nil : wanted
     }
 }

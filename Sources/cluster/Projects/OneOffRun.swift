@@ -34,18 +34,17 @@ package struct OneOffRun {
             }
         }
 
-        /// Moves the values of these variables from the run's unit into a secret.
+        /// Moves variables and files from the run's unit into a secret.
         package mutating func conceal(
-            _ names: Set<String>, in service: inout DeploymentRequest.Service
+            _ wanted: Concealment, in service: inout DeploymentRequest.Service
         ) throws(PlanRefusal) {
-            let plain = PlainVariables(service.text)
-            let wanted = plain.values.filter { names.contains($0.key) }
-            guard !wanted.isEmpty else { return }
-            let secret = try SecretValues(wanted, of: service.name, version: 1)
+            var content = SecretContent()
+            content.add(wanted, of: service.text)
+            guard !content.isEmpty else { return }
+            let secret = try content.secret(of: service.name, version: 1)
             let stored = "run-\(Hex.id(lease))-env"
-            (service.text, values[stored]) = (
-                plain.text(taking: secret, from: stored), secret.bytes
-            )
+            service.text = secret.conceal(in: service.text, as: stored)
+            values[stored] = secret.bytes
         }
     }
 

@@ -1,5 +1,5 @@
 internal import Base
-package import ClusterModel
+internal import ClusterModel
 package import Plans
 internal import Records
 internal import UnitFiles
@@ -8,7 +8,7 @@ internal import Wire
 /// The stored names of a project's secrets.
 ///
 /// A new value gets a new name, such as "db_password.3". The units that use it change with it, and a
-/// rollback finds the old value. The name says nothing about the value. The secret variables of one
+/// rollback finds the old value. The name says nothing about the value. The variables and files of one
 /// service are one secret, such as "web.env.2".
 package struct ProjectSecrets {
     /// By the names in the Compose file.
@@ -71,36 +71,47 @@ package struct ProjectSecrets {
         return (valid.first == nil || valid.first == "_" ? "s" : "") + String(valid) + "."
     }
 
-    /// Moves the values of these variables from the service's unit into a secret.
-    package mutating func conceal(_ names: Set<String>, in service: inout DeploymentRequest.Service)
+    /// Moves variables and files from the service's unit into a secret.
+    package mutating func conceal(
+        _ wanted: Concealment, in service: inout DeploymentRequest.Service
+    )
         throws(PlanRefusal)
     {
-        guard let text = try concealing(names, in: service.text, of: service.name) else { return }
-        (service.plainText, service.text) = (service.text, text)
+        let unit = ServiceUnit(service.name, service.unit, text: service.text)
+        var unstored = self
+        let partly = try unstored.concealing(Concealment(outside: wanted.outside), in: unit)
+        guard let text = try concealing(wanted, in: unit) else { return }
+        service.openTexts = [unit.text] + [partly].compactMap { $0 }.filter { $0 != text }
+        service.text = text
     }
 
-    /// Nil if the unit has none of the variables. One whose value is stored already keeps its version,
-    /// so that a plan names only those that change. `values` replace those in the text.
-    mutating func concealing(
-        _ names: Set<String>, in text: String, of service: String,
-        taking values: [String: [UInt8]] = [:]
-    ) throws(PlanRefusal) -> String? {
-        let plain = PlainVariables(text)
-        let wanted = plain.values.filter { names.contains($0.key) }.merging(values) { $1 }
-        guard !wanted.isEmpty else { return nil }
-        let stem = ProjectSecrets.stem(of: service + ".env")
+    /// What the unit has in a secret already stays in one. Nil if there is nothing to conceal, or if a
+    /// value is lost with a secret that was removed.
+    mutating func concealing(_ wanted: Concealment, in unit: ServiceUnit) throws(PlanRefusal)
+        -> String?
+    {
+        let stem = ProjectSecrets.stem(of: unit.service + ".env")
         let earlier = (storedNames[stem] ?? []).map {
             (name: $0, secret: SecretValues(parsing: stored[$0] ?? []))
         }
-        if let same = earlier.last(where: { owned.contains($0.name) && $0.secret.values == wanted })
-        {
-            return plain.text(taking: same.secret, from: same.name)
+        let own = unit.spec.environmentSecret.flatMap { stored[$0] }.map(
+            SecretValues.init(parsing:))
+        let sources = own.map { [$0] } ?? earlier.map(\.secret)
+        guard var content = unit.content(in: sources, besides: Set(wanted.values.keys)),
+            case let open = unit.withEmptyVariables, open.spec.environmentSecret == nil
+        else { return nil }
+        content.add(wanted, of: open.text)
+        guard !content.isEmpty else { return nil }
+        if let same = earlier.last(where: {
+            owned.contains($0.name) && content.isStored(as: $0.secret)
+        }) {
+            return same.secret.conceal(in: open.text, as: same.name)
         }
         let number = freeNumber(stem, after: earlier.map(\.name))
-        let secret = try SecretValues(
-            wanted, of: service, version: UInt32(clamping: number), after: earlier.map(\.secret))
+        let secret = try content.secret(
+            of: unit.service, version: UInt32(clamping: number), after: earlier.map(\.secret))
         add("\(stem)\(number)", secret.bytes, stem: stem)
-        return plain.text(taking: secret, from: "\(stem)\(number)")
+        return secret.conceal(in: open.text, as: "\(stem)\(number)")
     }
 
     /// Stores the new values that are `used`, and deletes the owned ones that are not.
@@ -116,34 +127,44 @@ package struct ProjectSecrets {
     }
 }
 
-extension SecretValues {
-    init(
-        _ values: [String: [UInt8]], of service: String, version: UInt32,
-        after earlier: [SecretValues] = []
-    ) throws(PlanRefusal) {
-        self.init()
-        let known = earlier.map { (variables: $0.variables, values: $0.values) }
-        for (name, value) in values.sorted(by: { $0.key < $1.key }) {
-            let same = known.last { $0.values[name] == value }?.variables.first { $0.name == name }
-            set(same ?? SecretVariable(name, version: version), value)
+extension ServiceUnit {
+    /// What it takes from a secret, as found by name and version. Nil if something is in none of them.
+    fileprivate func content(in secrets: [SecretValues], besides replaced: Set<String>)
+        -> SecretContent?
+    {
+        var content = SecretContent()
+        guard spec.environmentSecret != nil else { return content }
+        let known = secrets.map { secret in
+            let versions = secret.variables.map { ($0.name, $0.version) }
+            return (Dictionary(versions) { $1 }, values: secret.values, literals: secret.literals)
         }
-        guard bytes.count <= Limits.secret else {
-            throw .failed(
-                "the variables of service '\(service)' are larger than \(Limits.secret >> 10) KiB "
-                    + "together. Put the large ones into 'secrets'")
+        for variable in file.secretVariables where !replaced.contains(variable.name) {
+            guard let source = known.last(where: { $0.0[variable.name] == variable.version })
+            else { return nil }
+            content.variables[variable.name] = source.values[variable.name]
+            if source.literals.contains(variable.name) { content.literals.insert(variable.name) }
         }
+        for mount in (try? FileMount.all(in: file)) ?? [] where mount.secretVersion != nil {
+            let all = secrets.compactMap { $0.files(at: mount.target) }
+            guard let same = all.last(where: { $0.version == mount.secretVersion }) else {
+                return nil
+            }
+            content.files[mount.target] = same.packed
+        }
+        return content
     }
-}
 
-extension ProjectSecrets {
-    /// A machine because of whose release the project's variables stay in its units. A project that
-    /// has secret ones keeps them while any machine can run it, because a value that was once written
-    /// in plain text stays in the backups.
-    package static func obstacle(toVariablesOf project: String, _ view: ClusterView) -> String? {
-        let old = view.machines.filter { !$0.value.takesSecretVariables }.keys
-        let hasSome = (view.projects[project]?.services ?? []).contains {
-            !UnitFile(view.desiredStates[$0.unit]?.text ?? "").secretVariables.isEmpty
+    /// With a plain variable without a value in the place of each secret one, and without the secret.
+    fileprivate var withEmptyVariables: ServiceUnit {
+        var replacements: [Int: [String]] = [:]
+        for setting in file.settings where setting.isSecretVariable {
+            guard let name = SecretVariable(word: setting.value)?.name else { continue }
+            let word = name.replacing("%", with: "%%").replacing("$", with: "$$") + "="
+            replacements[setting.line] = ["Environment=" + UnitWords.quote(word)]
         }
-        return hasSome && old.count < view.machines.count ? nil : old.min()
+        for setting in options("Secret") where setting.isValuesSecret {
+            replacements[setting.line] = []
+        }
+        return replacing(replacements)
     }
 }

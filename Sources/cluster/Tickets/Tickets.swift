@@ -137,6 +137,25 @@ extension CallTicket {
         return difference == 0
     }
 
+    /// Takes out what may have a password, and returns it as `MachineCallRequest.command`. The store
+    /// keeps the rest in its history. `salt` is random, so that the digest cannot be guessed from.
+    package mutating func takeCommand(salt: [UInt8], digest: ([UInt8]) -> String) -> [UInt8] {
+        let command = CallTicket(secret: salt, arguments: arguments, environment: environment)
+            .encoded
+        (arguments, environment, commandDigest) = ([], [], digest(command))
+        return command
+    }
+
+    /// Nil unless that is the command which was taken out of it.
+    package func completed(by command: [UInt8], digest: ([UInt8]) -> String) -> CallTicket? {
+        guard !commandDigest.isEmpty else { return self }
+        guard digest(command) == commandDigest, let parts = try? CallTicket(decoding: command.span)
+        else { return nil }
+        var whole = self
+        (whole.arguments, whole.environment) = (parts.arguments, parts.environment)
+        return whole
+    }
+
     /// What is wrong with the command, if anything.
     package var fault: String? {
         if arguments.count > Limits.arguments {

@@ -2,6 +2,7 @@ internal import Base
 package import Client
 package import ClusterModel
 package import EventLoop
+internal import TLS
 package import Tickets
 package import Wire
 
@@ -25,10 +26,10 @@ package final class TicketedCall {
     package var holdsCredit = false
 
     /// Starts the call described by `ticket`, whose secret is generated here. `then` receives the
-    /// command's exit code.
+    /// command's exit code. `hidesCommand` needs a machine with `takesSecretFiles`.
     package init(
         _ client: Client, to address: Address, _ kind: Ticket.Purpose, on machine: String,
-        _ ticket: CallTicket, _ window: Window? = nil,
+        _ ticket: CallTicket, _ window: Window? = nil, hidesCommand: Bool = false,
         onOutput: @escaping (MachineOutput) -> Void, then: @escaping Then
     ) {
         self.client = client
@@ -36,13 +37,21 @@ package final class TicketedCall {
         self.then = then
         connection = client.machine(at: address)
         var ticket = ticket
-        ticket.secret = (0..<4).flatMap { _ in
+        ticket.secret = TicketedCall.randomBytes()
+        let key = Ticket(kind, on: machine, Loop.seed(), Loop.seed()).key
+        var request = MachineCallRequest(key: key, secret: ticket.secret, window: window)
+        if hidesCommand {
+            request.command = ticket.takeCommand(
+                salt: TicketedCall.randomBytes(), digest: Secret.digest)
+        }
+        writeTicket(key, ticket, request)
+    }
+
+    private static func randomBytes() -> [UInt8] {
+        (0..<4).flatMap { _ in
             let word = Loop.seed()
             return (0..<8).map { UInt8(truncatingIfNeeded: word >> (8 * $0)) }
         }
-        let key = Ticket(kind, on: machine, Loop.seed(), Loop.seed()).key
-        writeTicket(
-            key, ticket, MachineCallRequest(key: key, secret: ticket.secret, window: window))
     }
 
     private func writeTicket(_ key: [UInt8], _ ticket: CallTicket, _ request: MachineCallRequest) {

@@ -66,7 +66,10 @@ enum MartletContainer {
         try ThisProcess.files("write the files of '\(unit)'") {
             let bytes = try SmallFile.read(unit, limit: UnitFiles.Limits.file)
             let file = UnitFile(String(decoding: bytes, as: UTF8.self))
-            try AttachedFiles.write(FileMount.all(in: file), to: folder)
+            let isSecret = file.settings.contains(where: \.isSecretFile)
+            let secret = isSecret ? try SecretFiles.values() : SecretValues()
+            let mounts = try FileMount.all(in: file).map { try $0.revealed(by: secret) }
+            try AttachedFiles.write(mounts, to: folder)
         }
     }
 

@@ -16,9 +16,13 @@ enum SecretFiles {
         KeyedSecret(parsing: try credential(name))
     }
 
+    static func values() throws(Failure) -> SecretValues {
+        SecretValues(parsing: try credential(SecretVariable.credential))
+    }
+
     /// Writes the values of `SecretEnvironment=` for podman.
     static func writeModule(_ path: String, _ words: [String]) throws(Failure) {
-        let values = SecretValues(parsing: try credential(SecretVariable.credential))
+        let values = try values()
         let text: String
         do throws(UnitFault) {
             text = try values.module(for: words.compactMap(SecretVariable.init(word:)))

@@ -30,7 +30,8 @@ package struct AttachedFile: Equatable, Sendable {
 ///     File=0644 - - "app.conf"
 ///     Line=|listen 80|
 ///
-/// `Line=` is text with a line feed, `Text=` is text without one, and `Data=` is base64. An earlier
+/// `Line=` is text with a line feed, `Text=` is text without one, and `Data=` is base64. A section
+/// with `SecretVersion=` has none of them, because its contents are in `SecretValues`. An earlier
 /// release does not start such a unit: its leader refuses `File=`, and its agent passes
 /// `AttachedFiles=` to podman's generator, which refuses that.
 package struct FileMount: Equatable, Sendable {
@@ -39,11 +40,14 @@ package struct FileMount: Equatable, Sendable {
     /// Directories that are left out are created with the mode 0755.
     package var files: [AttachedFile]
     package var isReadOnly: Bool
+    /// Set if the contents are in the unit's secret, and `files` has empty ones. It changes with them.
+    package internal(set) var secretVersion: UInt32?
 
     /// The most that the sizes of one unit's mounts may add up to.
     package static let limit = Limits.attachedBytes
     static let sectionPrefix = "X-File "
     static let markerKey = "AttachedFiles"
+    static let secretKey = "SecretVersion"
 
     package init(target: String, files: [AttachedFile], isReadOnly: Bool) {
         (self.target, self.files, self.isReadOnly) = (target, files, isReadOnly)
@@ -57,7 +61,9 @@ package struct FileMount: Equatable, Sendable {
     }
 
     /// The name of the mount's copy in the unit's runtime directory.
-    package var copyName: String { Hex.id(Hash64.of(Array(target.utf8))) }
+    package var copyName: String { FileMount.copyName(of: target) }
+
+    static func copyName(of target: String) -> String { Hex.id(Hash64.of(Array(target.utf8))) }
 
     /// Whether the container's user has to own the files in order to use them.
     var needsContainerOwner: Bool {
@@ -159,6 +165,10 @@ extension FileMount {
     }
 
     private mutating func add(_ setting: UnitFile.Setting) -> Bool {
+        if setting.key == FileMount.secretKey {
+            secretVersion = UInt32(setting.value)
+            return secretVersion != nil
+        }
         if setting.key == "File" || setting.key == "Directory" {
             guard let file = FileMount.entry(setting) else { return false }
             files.append(file)

@@ -1,7 +1,8 @@
 internal import Base
 internal import Containers
 
-/// The content of the secret behind a unit's `SecretVariable`s, and how podman gets it.
+/// The content of the secret behind a unit's `SecretVariable`s and attached files, and how podman gets
+/// the variables.
 ///
 /// podman has no flag for this. `--env` shows the value on a command line, `--env-file` takes no
 /// line break, and `--env NAME` would put a variable such as LD_PRELOAD into podman's own environment.
@@ -11,7 +12,10 @@ internal import Containers
 package struct SecretValues: Equatable, Sendable {
     private var secret = KeyedSecret()
 
-    private static let versionPrefix = ".version-"
+    // No variable has a key that begins like these.
+    private static let (versionPrefix, filePrefix, literalsKey) = (
+        ".version-", ".file-", ".literals"
+    )
 
     package init() {}
 
@@ -20,10 +24,47 @@ package struct SecretValues: Equatable, Sendable {
     package var bytes: [UInt8] { secret.bytes }
 
     package var variables: [SecretVariable] {
-        secret.keys.compactMap { key in
-            let digits = secret[SecretValues.versionPrefix + key] ?? Array("0".utf8)
-            return SecretVariable(word: "\(key):\(String(decoding: digits, as: UTF8.self))")
+        secret.keys.compactMap { SecretVariable(word: "\($0):\(version(of: $0))") }
+    }
+
+    private func version(of key: String) -> UInt32 {
+        UInt32(String(decoding: secret[SecretValues.versionPrefix + key] ?? [], as: UTF8.self)) ?? 0
+    }
+
+    /// The variables whose values the Compose file itself has. They belong to its version, as its
+    /// other settings do.
+    package var literals: Set<String> {
+        get {
+            let keys = (secret[SecretValues.literalsKey] ?? []).split(separator: 0x20)
+            return Set(
+                keys.compactMap { SecretVariable(word: String(decoding: $0, as: UTF8.self))?.name })
         }
+        set {
+            let keys = newValue.map { SecretVariable($0).key }.sorted()
+            guard !keys.isEmpty else { return }
+            secret.set(SecretValues.literalsKey, Array(keys.joined(separator: " ").utf8))
+        }
+    }
+
+    /// The `FileMount.packed` of the mount with this target.
+    package func files(at target: String) -> (version: UInt32, packed: [UInt8])? {
+        let key = SecretValues.filePrefix + FileMount.copyName(of: target)
+        return secret[key].map { (version(of: key), $0) }
+    }
+
+    package var fileCount: Int { secret.keys.count { $0.hasPrefix(SecretValues.filePrefix) } }
+
+    /// The content of each file of all mounts.
+    package var fileContents: [[UInt8]] {
+        secret.keys.filter { $0.hasPrefix(SecretValues.filePrefix) }.flatMap {
+            FileMount.unpack(secret[$0] ?? []) ?? []
+        }
+    }
+
+    package mutating func setFiles(_ packed: [UInt8], at target: String, version: UInt32) {
+        let key = SecretValues.filePrefix + FileMount.copyName(of: target)
+        secret.set(key, packed)
+        secret.set(SecretValues.versionPrefix + key, Array("\(version)".utf8))
     }
 
     /// By name.

@@ -61,6 +61,11 @@ package struct SecretVariable: Equatable, Sendable {
 
 extension UnitFile.Setting {
     package var isSecretVariable: Bool { section == "Container" && key == SecretVariable.setting }
+
+    /// Whether it names the secret that has the unit's variables and files.
+    package var isValuesSecret: Bool {
+        key == "Secret" && value.hasSuffix(":" + SecretVariable.credential)
+    }
 }
 
 extension UnitFile {
@@ -76,7 +81,9 @@ extension UnitFile {
                 "invalid \(invalid.key)=: expected the name of one variable, without its value",
                 line: invalid.line)
         }
-        guard let first = own.first, spec.environmentSecret == nil else { return nil }
+        guard let first = own.first ?? settings.first(where: \.isSecretFile),
+            spec.environmentSecret == nil
+        else { return nil }
         return UnitFault(
             "\(first.key)= needs Secret=NAME:\(SecretVariable.credential) in [X-Martlet]",
             line: first.line)
@@ -84,8 +91,28 @@ extension UnitFile {
 }
 
 extension UnitSpec {
-    /// The secret that has the values of `SecretEnvironment=`.
+    /// The secret that has the values of `SecretEnvironment=`, and the contents of attached files.
     package var environmentSecret: String? {
         secretMounts.first { $0.target == SecretVariable.credential }?.name
+    }
+
+    /// What it needs of its machine's release.
+    package var releaseRequirements: [Requirement] {
+        (environmentSecret == nil ? [] : [.secretVariables])
+            + (hasSecretFiles ? [.secretFiles] : [])
+    }
+}
+
+extension UnitName {
+    /// What `martlet run` calls the unit in the names of its secrets, which are short.
+    package var runSecretOwner: String {
+        let own = prefix.split(separator: ":").last ?? ""
+        let fits = own.count <= 32 && own.first.map { $0.isLetter || $0.isNumber } == true
+        return (fits ? String(own) : Hex.id(Hash64.of(Array(own.utf8)))) + ".run"
+    }
+
+    /// With the namespace.
+    package var runSecretPrefix: String {
+        (namespace.map { "\($0):" } ?? "") + runSecretOwner + ".env."
     }
 }

@@ -22,6 +22,8 @@ package struct ComposeProject {
     let active: [Service]
     /// The merged files.
     let root: Node
+    /// Nobody has chosen its name, so another project may have it by chance.
+    package let isNamedByDirectory: Bool
     /// The name as Docker has it.
     let dockerName: String
     let workstation: Workstation
@@ -39,7 +41,18 @@ package struct ComposeProject {
     {
         try ComposeError.catching {
             try ProjectFiles.namespace(
-                of: request.name ?? ProjectFiles(request, Loader(workstation)).name())
+                of: request.name ?? ProjectFiles(request, Loader(workstation)).name().text)
+        }
+    }
+
+    /// The project's directory, if that gives it its name.
+    package static func namingDirectory(_ request: ComposeRequest, from workstation: Workstation)
+        throws(ComposeError) -> String?
+    {
+        try ComposeError.catching {
+            guard request.name == nil else { return nil }
+            let files = try ProjectFiles(request, Loader(workstation))
+            return try files.name().isOfDirectory ? files.scope.directory : nil
         }
     }
 
@@ -47,7 +60,7 @@ package struct ComposeProject {
         let files = try ProjectFiles(request, loader)
         try files.requireFile()
         var scope = files.scope
-        dockerName = try files.name()
+        (dockerName, isNamedByDirectory) = try files.name()
         scope.variables["COMPOSE_PROJECT_NAME"] = dockerName
         name = try ProjectFiles.namespace(of: dockerName)
         directory = scope.directory
@@ -107,13 +120,6 @@ package struct ComposeProject {
 
     package func imageName(of build: ComposeBuild) -> String {
         build.image ?? "localhost/\(name)-\(build.service.lowercased())"
-    }
-
-    /// The services that Docker would leave stopped after a failure, because they do not say otherwise.
-    package var servicesWithoutRestart: [String] {
-        active.filter {
-            !$0.isJob && $0.node["restart"] == nil && $0.node["deploy"]?["restart_policy"] == nil
-        }.map(\.name)
     }
 
     /// Reads a secret's value. Nil for an external one.

@@ -2,7 +2,6 @@ internal import UnitFiles
 
 /// What comes from `.env`, `env_file` or the shell, and so may be secret.
 extension ComposeProject {
-    package var hasSecretVariables: Bool { active.contains { !$0.secretVariables.isEmpty } }
 
     /// A warning for each value that looks like a password, and that a unit has in plain text.
     package var exposedPasswords: [ComposeMessage] {
@@ -42,13 +41,15 @@ extension ComposeProject {
 }
 
 extension Service {
-    /// The names of the variables that belong into a secret. Only a secret brings a CRLF through
-    /// podman without a setting for the machine's side of the unit.
-    var secretVariables: Set<String> {
-        let entries = (node["environment"]?.mapping?.entries ?? []).filter { _, value in
-            value.scalar.map { !value.variables.isEmpty || $0.contains("\r\n") } == true
-        }
-        return Set(entries.map(\.key))
+    private var environment: [(key: String, value: Node)] {
+        (node["environment"]?.mapping?.entries ?? []).filter { $0.value.scalar != nil }
+    }
+
+    var variables: Set<String> { Set(environment.map(\.key)) }
+
+    /// Those whose values come from outside, in whole or in part.
+    var outsideVariables: Set<String> {
+        Set(environment.filter { !$0.value.variables.isEmpty }.map(\.key))
     }
 }
 

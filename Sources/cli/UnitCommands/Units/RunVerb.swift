@@ -4,7 +4,11 @@ internal import ClusterModel
 internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
+internal import Plans
+internal import Projects
+internal import Records
 internal import UnitFiles
+internal import Wire
 
 package struct RunVerb: Verb {
     package static let examples = [
@@ -39,28 +43,29 @@ package struct RunVerb: Verb {
     @Option(
         help: ArgumentHelp(
             "Publish a port of the container on its machine: PORT, HOST-PORT:PORT or auto:PORT. "
-                + "Only with 'auto' can instances share a machine. The firewall keeps it closed to "
-                + "clients outside the cluster; see --public. May be repeated.",
+                + "Only with 'auto' can instances share a machine. It is closed to the internet; "
+                + "see --public. May be repeated.",
             valueName: "port"))
     package var port: [String] = []
     @Option(
         name: .customLong("public"),
         help: ArgumentHelp(
-            "Publish this port on the machine and open it in the firewall, such as '80' or "
+            "Publish this port on the machine and open it to the internet, such as '80' or "
                 + "'53/udp'. May be repeated.", valueName: "port"))
     package var publicPorts: [String] = []
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
-            "Publish a port for clients outside the cluster, as Docker does: PORT or "
-                + "[ADDRESS:]HOST-PORT:PORT, optionally with '/udp'. It is opened in the firewall, "
-                + "unless the address is a loopback address. May be repeated.", valueName: "port"))
+            "Publish a port as Docker does: PORT or [ADDRESS:]HOST-PORT:PORT, optionally with "
+                + "'/udp'. Without an address it admits private addresses, and with 0.0.0.0 all. "
+                + "May be repeated.", valueName: "port"))
     package var publish: [String] = []
     @Option(help: "The number of instances.") package var count = 1
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
-            "Set a variable. A name alone takes its value from this shell. May be repeated.",
+            "Set a variable, which is stored as a secret. A name alone takes its value from this "
+                + "shell. May be repeated.",
             valueName: "name=value"))
     package var env: [String] = []
     @Option(
@@ -73,7 +78,7 @@ package struct RunVerb: Verb {
     @Option(
         name: .customLong("file"),
         help: ArgumentHelp(
-            "Mount a copy of a local file or directory, which becomes part of the unit. It is "
+            "Mount a copy of a local file or directory, which is stored as a secret. It is "
                 + "read-only unless ':rw' follows. May be repeated.", valueName: "source:path"))
     package var files: [String] = []
     @Flag(help: "Let instances move and leave their volumes behind, as for a cache.")
@@ -122,8 +127,10 @@ package struct RunVerb: Verb {
         var file = LocalUnitFile(name: unit, path: "\(stem)@.container", text: quadlet)
         try file.attachFiles(in: ".")
         guard dryRun else {
+            try session.admit(file)
+            try conceal(&file, session)
             try session.apply([file], noBlock: noBlock)
-            return noteClosedPorts(of: file, session)
+            return notePorts(of: file, session)
         }
         try session.admit(file)
         session.print(
@@ -131,20 +138,36 @@ package struct RunVerb: Verb {
             or: String(file.text.dropLast()))
     }
 
-    /// The unit is running by now, so firewalls that cannot be read are no failure.
-    private func noteClosedPorts(of file: LocalUnitFile, _ session: CommandContext) {
-        let ports = port.compactMap { try? RunPort(port: $0) }
-        let published = ports.compactMap(\.clusterPort)
-        guard !published.isEmpty,
-            let view = try? session.read(ClusterReader([.machines, .network])).view
-        else { return }
-        let opened = UnitSpec(file.text, of: file.name).publicPorts
-        for closed in ClosedPort.all(among: published, public: opened, in: view) {
-            let isAutomatic = ports.contains { $0.isAutomatic && $0.clusterPort == closed.port }
-            let advice =
-                "To open it, add '--public \(closed.port)'"
-                + (isAutomatic ? "; each instance then needs a machine of its own" : "")
-            session.note("\(closed.sentence). \(advice)".printable)
+    private func conceal(_ file: inout LocalUnitFile, _ session: CommandContext)
+        throws(CommandError)
+    {
+        guard !env.isEmpty || UnitFile(file.text).settings.contains(where: \.isAttachment) else {
+            return
+        }
+        let (plain, what) = (file, "store the variables and files of '\(file.name)'")
+        try session.commit(what) { () throws(CommandError) in
+            let kinds: [RecordKind] = [.machines, .units, .rollingUpdates]
+            let reader = ClusterReader(
+                [], optional: kinds, in: plain.name.namespace.map(String.init))
+            let view = try session.read(reader, what).view
+            var stored: [(key: [UInt8], value: [UInt8])] = []
+            try session.scan(RunSecrets.prefix(of: plain.name), what) {
+                stored.append(($0.key, $0.value))
+            }
+            let secrets = try planned { () throws(PlanRefusal) in
+                try RunSecrets(plain.text, of: plain.name, stored: stored, view)
+            }
+            file.text = secrets.text
+            return secrets.writes
+        }
+    }
+
+    private func notePorts(of file: LocalUnitFile, _ session: CommandContext) {
+        let openings = PortOpening.all(in: UnitFile(file.text), of: file.name)
+        guard !openings.isEmpty else { return }
+        let firewalls = ClusterReader.firewalls(session)
+        for reach in openings.map({ PortReach($0, in: firewalls) }) {
+            session.note("port \(reach.ports) is reachable from \(reach.clients)".printable)
         }
     }
 

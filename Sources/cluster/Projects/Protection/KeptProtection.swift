@@ -151,44 +151,26 @@ struct KeptProtection {
         }
     }
 
-    /// A variable that is secret now keeps its value also where the earlier file had it in plain text.
+    /// A variable that comes from outside now keeps its value, also where the earlier file had one.
     private mutating func keepVariables(in unit: inout ServiceUnit) throws(PlanRefusal) {
         let now = present[unit.service]?.variables(secrets.stored) ?? [:]
-        let (old, plain) = (unit.variables(secrets.stored), PlainVariables(unit.text).values)
-        var wanted = now.filter { plain[$0.key] != nil }
-        for name in unit.file.secretVariables.map(\.name) {
-            let earlier = old[name].map { newValues[KeptProtection.digest(name, $0)] ?? $0 }
-            // Its secret was removed, which the rollback reports.
-            guard let value = now[name] ?? earlier else { return }
-            wanted[name] = value
+        let (old, plain) = (unit.variables(secrets.stored), unit.literals(secrets.stored))
+        let names = Set(unit.file.secretVariables.map(\.name)).union(plain.keys)
+        var change = Concealment()
+        change.values = old.reduce(into: now.filter { names.contains($0.key) }) { values, entry in
+            values[entry.key] =
+                now[entry.key] ?? newValues[KeptProtection.digest(entry.key, entry.value)]
+                ?? entry.value
         }
-        guard wanted != old || wanted == now else { return }
-        let emptied = unit.withEmptyVariables
-        guard emptied.file.secretVariables.isEmpty,
-            let text = try secrets.concealing(
-                Set(wanted.keys), in: emptied.text, of: unit.service, taking: wanted)
+        let wanted = change.values
+        // Without a text, its secret was removed, which the rollback reports.
+        guard wanted != old || wanted == now, !names.isEmpty || unit.spec.hasSecretFiles,
+            let text = try secrets.concealing(change, in: unit)
         else { return }
         unit = ServiceUnit(unit.service, unit.name, text: text)
         kept += wanted.filter { $0.value != old[$0.key] ?? plain[$0.key] }.keys.sorted().map {
             "the " + SecretUse.title(ofVariable: $0)
         }
-    }
-}
-
-extension ServiceUnit {
-    /// With a plain variable without a value in the place of each secret one.
-    fileprivate var withEmptyVariables: ServiceUnit {
-        var replacements: [Int: [String]] = [:]
-        for setting in file.settings where setting.isSecretVariable {
-            guard let name = SecretVariable(word: setting.value)?.name else { continue }
-            let word = name.replacing("%", with: "%%").replacing("$", with: "$$") + "="
-            replacements[setting.line] = ["Environment=" + UnitWords.quote(word)]
-        }
-        for setting in options("Secret")
-        where setting.value.hasSuffix(":" + SecretVariable.credential) {
-            replacements[setting.line] = []
-        }
-        return replacing(replacements)
     }
 }
 

@@ -67,13 +67,13 @@ struct ReplacedSecrets: Equatable {
         }
     }
 
-    /// The plain variables of a service that has had them as secret ones.
-    func formerSecrets(of unit: ServiceUnit) -> [String] {
+    /// Those `names` for which the service has had values from outside its Compose file.
+    func formerSecrets(of service: String, among names: [String]) -> [String] {
         guard !entries.isEmpty else { return [] }
         let places = Set(entries.map(\.place))
-        return PlainVariables(unit.text).values.keys.sorted().filter {
+        return names.filter {
             places.contains(
-                SecretUse(service: unit.service, title: SecretUse.title(ofVariable: $0), value: [])
+                SecretUse(service: service, title: SecretUse.title(ofVariable: $0), value: [])
                     .place)
         }
     }

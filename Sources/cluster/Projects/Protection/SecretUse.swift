@@ -1,7 +1,7 @@
 internal import Base
 internal import UnitFiles
 
-/// The value that one service has for a secret variable, or for a secret that `up` has stored.
+/// The value that one service has for a variable from outside its Compose file, or for a secret that `up` has stored.
 struct SecretUse {
     let service: String
     /// Such as "variable 'PAYMENT_KEY'" or "secret 'db_password'".
@@ -33,10 +33,10 @@ struct SecretUse {
         return String(name[..<dot])
     }
 
-    /// The variables whose values are in the units' files.
-    static func plain(of units: [ServiceUnit]) -> [SecretUse] {
+    /// The variables whose values the Compose file has. `values` are the namespace's secrets.
+    static func literals(of units: [ServiceUnit], _ values: [String: [UInt8]]) -> [SecretUse] {
         units.flatMap { unit in
-            PlainVariables(unit.text).values.sorted { $0.key < $1.key }.map {
+            unit.literals(values).sorted { $0.key < $1.key }.map {
                 SecretUse(service: unit.service, title: title(ofVariable: $0.key), value: $0.value)
             }
         }
@@ -80,10 +80,22 @@ extension [String] {
 }
 
 extension ServiceUnit {
-    /// Its secret variables, as far as the namespace's `secrets` have them.
+    /// Its variables from outside the Compose file, as far as the namespace's `secrets` have them.
     func variables(_ secrets: [String: [UInt8]]) -> [String: [UInt8]] {
-        guard let secret = spec.environmentSecret.flatMap({ secrets[$0] }) else { return [:] }
-        let names = Set(file.secretVariables.map(\.name))
-        return SecretValues(parsing: secret).values.filter { names.contains($0.key) }
+        concealed(secrets, areLiteral: false)
+    }
+
+    /// Its other variables.
+    func literals(_ secrets: [String: [UInt8]]) -> [String: [UInt8]] {
+        concealed(secrets, areLiteral: true).merging(PlainVariables(text).values) { own, _ in own }
+    }
+
+    private func concealed(_ secrets: [String: [UInt8]], areLiteral: Bool) -> [String: [UInt8]] {
+        guard let bytes = spec.environmentSecret.flatMap({ secrets[$0] }) else { return [:] }
+        let (secret, names) = (SecretValues(parsing: bytes), Set(file.secretVariables.map(\.name)))
+        let literals = secret.literals
+        return secret.values.filter {
+            names.contains($0.key) && literals.contains($0.key) == areLiteral
+        }
     }
 }

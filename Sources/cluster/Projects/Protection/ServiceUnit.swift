@@ -23,6 +23,8 @@ struct ServiceUnit {
     /// Those of `instance`, with the relative mounts that may become one.
     var volumes: [UnitVolume] { spec.withLatentVolumes.volumes.map { $0.resolved(for: instance) } }
 
+    var openings: [PortOpening] { PortOpening.all(in: file, of: instance) }
+
     var faultCount: Int {
         var faults: [UnitFault] = []
         _ = UnitSpec(file, of: name, &faults)

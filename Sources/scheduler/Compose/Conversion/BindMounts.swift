@@ -177,11 +177,6 @@ struct BindMounts {
         "'\(shown(path))' does not fit into the \(FileMount.limit >> 10) KiB that travel with a unit"
     }
 
-    private func secretFile(in path: String) -> String? {
-        let files = project.secrets.compactMap(\.source.path) + [project.directory + "/.env"]
-        return files.first { Path.contains(path, $0) && workstation.isFile($0) }
-    }
-
     /// A last sentence on why a large path is no image.
     private func advice(on path: String) -> String {
         if !inputs.mountsImages {
@@ -201,12 +196,7 @@ struct BindMounts {
                     + "to the other; mount the same folder in both places", at: place)
         }
         switch use {
-        case .files: break
-        case .image:
-            guard let secret = secretFile(in: path) else { break }
-            messages.warn(
-                "'\(name)' is pushed as an image with '\(shown(secret))', which everyone who may "
-                    + "list images can then read; mount only what the service needs", at: place)
+        case .files, .image: break
         case .nothing:
             messages.warn(
                 "\(tooLarge(path)), and is not mounted; the service has what its build copies from "

@@ -62,8 +62,12 @@ package struct ComposeConversion: Equatable, Sendable {
         package var unnamedVolumes: [String]
         /// It has `auto_update`.
         package var isAutoUpdated: Bool
-        /// The variables whose values a deployment moves from `text` into a secret.
-        package var secretVariables: Set<String>
+        /// Those of `environment`. A deployment moves their values from `text` into a secret.
+        package var variables: Set<String>
+        /// Those of them whose values come from `.env`, `env_file` or the shell.
+        package var outsideVariables: Set<String>
+        /// Files travel with it.
+        package var hasFiles: Bool
 
         /// Such as "web@.container".
         package var fileName: String {

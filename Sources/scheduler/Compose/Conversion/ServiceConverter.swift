@@ -51,7 +51,8 @@ final class ServiceConverter {
             dependencies: service.dependencies, externalVolumes: externalVolumes,
             localImages: localImages, peers: peers, remedy: remedy, unnamedVolumes: unnamedVolumes,
             isAutoUpdated: service.options.autoUpdate != nil,
-            secretVariables: service.secretVariables)
+            variables: service.variables, outsideVariables: service.outsideVariables,
+            hasFiles: !files.isEmpty)
     }
 
     /// They come last, and so override what the other keys have set. `Update=` is merged instead.

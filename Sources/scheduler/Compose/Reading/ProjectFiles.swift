@@ -87,11 +87,11 @@ struct ProjectFiles {
     }
 
     /// The name as Docker has it, which `$COMPOSE_PROJECT_NAME` expands to.
-    func name() throws -> String {
+    func name() throws -> (text: String, isOfDirectory: Bool) {
         let given = [request.name, scope.variables["COMPOSE_PROJECT_NAME"]].compactMap { $0 }
-        if let name = given.first(where: { !$0.isEmpty }) { return name }
+        if let name = given.first(where: { !$0.isEmpty }) { return (name, false) }
         try requireFile()
-        var name = Path.name(scope.directory)
+        var name: String?
         for path in paths {
             for document in try loader.documents(in: path, at: Place()) {
                 guard let value = document["name"] else { continue }
@@ -100,8 +100,9 @@ struct ProjectFiles {
                 if !written.isNull, try !written.text().isEmpty { name = try written.text() }
             }
         }
-        return name.lowercased().unicodeScalars.filter { $0.isAlphanumeric || $0.isOne(of: "_-") }
-            .drop { !$0.isAlphanumeric }.string
+        let text = (name ?? Path.name(scope.directory)).lowercased().unicodeScalars
+            .filter { $0.isAlphanumeric || $0.isOne(of: "_-") }.drop { !$0.isAlphanumeric }
+        return (text.string, name == nil)
     }
 
     /// A namespace is a label in DNS, so `My_Shop` becomes `my-shop`.

@@ -60,7 +60,7 @@ struct ContainerFiles {
                 description: "a confined unit needs the container network for its port \(port), "
                     + "and this machine is not on it")
         }
-        try addresses.open(spec.publicPorts, of: name)
+        try addresses.open(PortOpening.all(in: file, of: unit), of: name)
         try addresses.join(spec.networks, name)
         guard
             let hostPorts = HostPorts(

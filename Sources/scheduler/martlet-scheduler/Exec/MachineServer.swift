@@ -239,8 +239,9 @@ final class MachineServer {
             case .failure(let failure): failVerification(session, failure)
             case .success(let answer):
                 guard let pair = answer.kvs.first,
-                    let callTicket = try? CallTicket(decoding: pair.value.span),
-                    callTicket.opens(with: request.secret)
+                    let stored = try? CallTicket(decoding: pair.value.span),
+                    stored.opens(with: request.secret),
+                    let callTicket = stored.completed(by: request.command, digest: Secret.digest)
                 else { return session.fail(.notPermitted, MachineServer.invalidTicket) }
                 redeem(pair, callTicket, ticket, session, request.window)
             }

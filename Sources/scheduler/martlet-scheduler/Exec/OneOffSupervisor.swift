@@ -75,8 +75,8 @@ struct OneOffSupervisor {
             guard number == SIGTERM || client.isReadable(within: 0) else { continue }
             stop(podman)
             let line =
-                "martlet: the cluster has stopped the container, as it does for a drain or for a move "
-                + "of its volumes, and does not run it again\n"
+                "martlet: the cluster has stopped the container, as it does at the deadline of a "
+                + "drain, and does not run it again\n"
             _ = fcntl(streams[2], F_SETFL, O_NONBLOCK)
             try? FileDescriptor(borrowing: streams[2]).writeAll(Array(line.utf8))
             // A command that ends in good order on SIGTERM has still not done its work.

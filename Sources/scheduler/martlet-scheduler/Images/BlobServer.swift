@@ -12,13 +12,19 @@ final class BlobServer {
     }
 
     private let store: BlobStore
-    private let usesTLS: Bool
+    private let layerGuard: LayerGuard?
+    /// The blob that each connection was last allowed to read.
+    private var admitted: [ObjectIdentifier: BlobID] = [:]
     private var uploads: [ObjectIdentifier: Upload] = [:]
 
     /// Connections that upload at once.
     private static let limit = 16
 
-    init(_ store: BlobStore, usesTLS: Bool) { (self.store, self.usesTLS) = (store, usesTLS) }
+    /// `layerGuard` is nil without TLS, where nobody has a name.
+    init(_ store: BlobStore, layerGuard: LayerGuard?) {
+        self.store = store
+        self.layerGuard = layerGuard
+    }
 
     /// It needs no ticket: the store has authorized the record that names the blob.
     func upload(_ part: ImageUploadRequest, _ connection: Connection, _ call: UInt32) {
@@ -59,11 +65,35 @@ final class BlobServer {
     }
 
     func hangUp(_ connection: Connection) {
+        admitted[ObjectIdentifier(connection)] = nil
         guard let upload = uploads.removeValue(forKey: ObjectIdentifier(connection)) else { return }
         store.files.abandon(upload.number)
     }
 
     func fetch(_ request: ImageFetchRequest, _ connection: Connection, _ call: UInt32) {
+        let id = ObjectIdentifier(connection)
+        let deny = { (reason: String) in
+            let error = WireError(code: .notPermitted, message: "permission denied: \(reason)")
+            _ = connection.fail(call, .imageFetch, error)
+        }
+        guard let layerGuard else { return send(request, connection, call) }
+        guard case .certificate(let name) = connection.peer else {
+            return deny("images need a client certificate")
+        }
+        guard admitted[id] != request.sha256, !request.verify,
+            let access = LayerAccess(to: request.sha256, store.keeper.records)
+        else { return send(request, connection, call) }
+        layerGuard.admits(name, access) { [weak self] isAdmitted in
+            guard isAdmitted else {
+                return deny("a layer goes only to root, and to the machines whose units need it")
+            }
+            guard !connection.isClosed else { return }
+            self?.admitted[id] = request.sha256
+            self?.send(request, connection, call)
+        }
+    }
+
+    private func send(_ request: ImageFetchRequest, _ connection: Connection, _ call: UInt32) {
         let refuse = { (code: ErrorCode, reason: String) in
             _ = connection.fail(call, .imageFetch, WireError(code: code, message: reason))
         }
@@ -72,9 +102,6 @@ final class BlobServer {
                 ImageFetchResponse(bytes: bytes, isLast: bytes.count < BlobDisk.part).encode(
                     into: &$0)
             }
-        }
-        guard !usesTLS || connection.certificate != nil else {
-            return refuse(.notPermitted, "permission denied: images need a client certificate")
         }
         guard store.keeper.held[request.sha256] != nil else {
             return refuse(.keyNotFound, "the machine does not have this blob")
