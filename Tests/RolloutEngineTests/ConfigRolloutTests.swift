@@ -84,7 +84,8 @@ import Wire
         #expect(
             settle() == "complete" && cluster.inputs.requests == [:]
                 && cluster.view.rebootLocks == [:])
-        #expect(cluster.rollout.writes.map(\.key).contains(SystemKeys.rolloutText))
+        #expect(
+            cluster.rollout.writes(in: cluster.view).map(\.key).contains(SystemKeys.rolloutText))
     }
 
     private mutating func keepTwoMembers() {

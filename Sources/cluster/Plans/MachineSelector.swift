@@ -55,8 +55,17 @@ package struct MachineSelector {
     }
 
     package func selects(_ name: String, in view: ClusterView) -> Bool {
-        let labels = (view.machines[name] ?? MachineRecord()).labels(marked: view.marks[name])
-        return (patterns.isEmpty || patterns.contains { Self.matches($0.glob, name) })
+        selects(
+            name, labels: (view.machines[name] ?? MachineRecord()).labels(marked: view.marks[name]))
+    }
+
+    /// Whether it says what machines are like, and names none. It then also means those that come later.
+    package var isLasting: Bool {
+        patterns.allSatisfy { $0.text == "all" || $0.text.contains(where: "*?[".contains) }
+    }
+
+    func selects(_ name: String, labels: [MachineLabel]) -> Bool {
+        (patterns.isEmpty || patterns.contains { Self.matches($0.glob, name) })
             && !exclusions.contains { Self.matches($0.glob, name) }
             && requirements.allSatisfy { wanted in
                 wanted.isMet(by: labels.filter { $0.name == wanted.label }.map(\.value))

@@ -1,5 +1,6 @@
 internal import Base
 internal import ClusterModel
+internal import Plans
 internal import UnitFiles
 internal import Volumes
 internal import Wire
@@ -11,7 +12,11 @@ extension ClusterView {
             let transient = machines[name].map { daemons(of: name, $0) } ?? [offline(name, at: now)]
             return transient.map { $0.excused(if: isRebooting) } + disks(of: name)
                 + (machines[name]?.health?.limits ?? []).map { $0.finding(on: name) }
-                + [clock(of: name), provisioningFailure(of: name), updateAlarms(of: name)]
+                + [
+                    clock(of: name), provisioningFailure(of: name),
+                    Problem(cloudConfigOf: name, in: self),
+                    updateAlarms(of: name),
+                ]
                 .compactMap { $0.map { Finding($0) } }
         }
         let rebooting = reboots.machines.filter { machines[$0] != nil }.map {
@@ -194,5 +199,19 @@ extension ClusterView {
                 run: remedy(forLost: copy.data))
             return Finding(problem).excused(if: reboots.machines.contains(copy.machine))
         }
+    }
+}
+
+extension Problem {
+    fileprivate init?(cloudConfigOf name: String, in view: ClusterView) {
+        guard view.configRollout?.hasEnded != false,
+            let config = ClusterConfig.missing(on: name, marked: view.marks[name], in: view)
+        else { return nil }
+        let file = config.source.replacing(" --machines", with: "")
+        self.init(
+            "cloud-config/\(name)", .cloudConfigDiffers, .warning, .init(.machine, name),
+            "does not have the cloud-config '\(file)', which the cluster has for '\(config.selector)'",
+            run: "martlet provision apply \(file.shellWord) --machines \(config.selector.shellWord)"
+        )
     }
 }

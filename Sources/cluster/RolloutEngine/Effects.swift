@@ -1,5 +1,6 @@
 package import Base
 package import ClusterModel
+internal import Plans
 internal import Records
 package import Wire
 
@@ -100,10 +101,12 @@ extension RolloutEffects.Write {
 }
 
 extension ReleaseRollout {
-    /// What stores the record. The text of a cloud-config is kept only until its rollout ends.
-    package var writes: [Operation] {
-        [.put(kind.key, encoded)]
-            + (kind == .config && hasEnded ? [.delete(SystemKeys.rolloutText)] : [])
+    /// What stores the record in place of that of `cluster`. The rollout's own text is kept only until
+    /// it ends.
+    package func writes(in cluster: ClusterView) -> [Operation] {
+        guard kind == .config else { return [.put(kind.key, encoded)] }
+        return [.put(kind.key, encoded)] + (hasEnded ? [.delete(SystemKeys.rolloutText)] : [])
+            + ClusterConfig.writes(with: self, in: cluster)
     }
 
     /// Nil if the machine should have none. One that is withdrawn during its trial is reverted.

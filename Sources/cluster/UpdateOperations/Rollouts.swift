@@ -3,6 +3,7 @@ internal import Client
 package import ClusterModel
 internal import ClusterOperations
 internal import EventLoop
+internal import Plans
 internal import Records
 internal import ReleaseBundle
 package import RolloutEngine
@@ -76,7 +77,9 @@ package final class Rollouts {
             return then(.failure(.request(error)))
         }
         let machine = plan.steps[plan.steps.count - 1].machine
-        let secret = text.map { [Operation.put(SystemKeys.rolloutText, $0)] } ?? []
+        let id = plan.draft.config?.textID ?? 0
+        let keys = [SystemKeys.rolloutText] + (id == 0 ? [] : [ClusterConfig.textKey(id)])
+        let secret = text.map { text in keys.map { Operation.put($0, text) } } ?? []
         let commit: Completion<Void> = onSuccess(else: then) { [self] _ in
             change("start the rollout", with: secret, then: { then($0.map { $0 }) }) {
                 view throws(RequestError) in
@@ -121,7 +124,7 @@ package final class Rollouts {
         func plan(_ planned: @escaping Completion<([GuardedWrite], ClusterView)>) {
             read(ClusterReader(RecordKind.updating), else: planned) { view throws(RequestError) in
                 let rollout = try next(view)
-                var writes = (rollout.writes + others).map {
+                var writes = (rollout.writes(in: view) + others).map {
                     GuardedWrite(key: $0.key, operation: $0)
                 }
                 writes[0].revision = view.rolloutRevisions[rollout.kind] ?? 0

@@ -67,9 +67,7 @@ private final class ChangeRun {
             write(outcome)
             send(ChangeReport(request.id, outcome.hasFailed ? .failed : .done, outcome))
         case .retire:
-            // The machine's access ends with the change, so the report comes first.
-            send(ChangeReport(id: request.id, state: .done))
-            write(try provisioner().retire())
+            try retire(request)
         case .reset:
             if let error = awaitConfirmation(
                 of: request, ChangeReport(id: request.id, state: .trial))
@@ -80,6 +78,22 @@ private final class ChangeRun {
             send(ChangeReport(id: request.id, state: .done))
             write(try provisioner().reset(reboots: true))
         }
+    }
+
+    /// The machine's key is gone afterwards, so the report goes through a client that has it already.
+    private func retire(_ request: ChangeRequest) throws {
+        let client = StoreConnection.open(on: loop)
+        defer { client?.close() }
+        let outcome = try provisioner().retire()
+        write(outcome)
+        OwedReport.remove()
+        let report = ChangeReport(request.id, outcome.hasFailed ? .failed : .done, outcome)
+        let put = PutRequest(key: ChangeReport.key(of: machine), value: report.encoded)
+        let policy = CallPolicy(timeout: Limits.changeCall, rounds: nil, mayRepeat: true)
+        let result: Result<PutResponse, ClientFailure>? = client.map { client in
+            client.wait { _ = client.put(put, policy, then: $0) }
+        }
+        if case .failure(let failure)? = result { log.warning("cannot report: \(failure.message)") }
     }
 
     private func provisioner() throws -> Provisioner { try Provisioner(root: nil, on: loop) }

@@ -150,11 +150,9 @@ final class JoinClient {
                 token: withToken ? settings.token.text : "", machine: ThisMachine.name,
                 machineID: ThisMachine.id,
                 role: settings.role == .member ? .roleMember : .roleWorker, addresses: addresses,
-                publicKey: try MachineFiles.privateKey().publicKey.pem)
-            // After a rotation the token alone admits nobody.
-            let hasRotated = try trust.trust()?.authorities.hasRetired(1) == true
-            let showsCertificate =
-                settings.role == .member || !withToken || hasRotated && isCertified
+                publicKey: try MachineFiles.privateKey().publicKey.pem, labels: MachineFiles.labels)
+            // A token that has ended admits only a machine that has a certificate.
+            let showsCertificate = settings.role == .member || !withToken || isCertified
             let tls =
                 try new != nil
                 ? MachineFiles.context(with: new) : showsCertificate ? ownContext() : anonymous()

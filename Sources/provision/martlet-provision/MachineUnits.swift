@@ -16,6 +16,11 @@ struct MachineUnits {
         withBus(done) { [reloadIfRenamed($0), job(.restart, store, $0)] }
     }
 
+    /// This daemon's sandbox could not apply a cloud-config itself.
+    func adoptCloudConfig(_ done: @escaping Completion) {
+        withBus(done) { [job(.start, AdoptCommand.unit, $0)] }
+    }
+
     /// Restarts those that run, and starts the others.
     func startDaemons(_ done: @escaping Completion) {
         withBus(done) { bus in

@@ -24,7 +24,8 @@ struct MartletProvision: DaemonCommand {
             """,
         version: DaemonMain.version,
         subcommands: [
-            BootCommand.self, NetworkCommand.self, ChangeCommand.self, RecoverCommand.self,
+            BootCommand.self, NetworkCommand.self, ChangeCommand.self, AdoptCommand.self,
+            RecoverCommand.self,
         ])
 
     @OptionGroup var daemon: DaemonFlags

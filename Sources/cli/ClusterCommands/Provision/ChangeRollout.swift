@@ -90,6 +90,9 @@ struct ChangeRollout {
         }
         change.source = "\(data?.name ?? "martlet provision rollback") --machines"
         change.role = role?.rawValue ?? ""
+        if let text = data?.text, (try? MachineSelector(change.selector))?.isLasting == true {
+            (change.digest, change.textID) = (Provisioner.digest(of: text), Loop.seed() | 1)
+        }
         let plan = try OperationRunner(session).run { [self] in
             Rollouts($0).plan(.config(change, machines: machines.map(\.name)), options, then: $1)
         }

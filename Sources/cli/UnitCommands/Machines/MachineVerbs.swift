@@ -131,11 +131,17 @@ package struct MachineLabelVerb: Verb {
             }
             changes.append((String(halves[0]), String(halves[1])))
         }
-        try session.updateMachines([machine], "labeled") { mark throws(CommandError) in
+        let label = { (mark: inout MachineMark) throws(CommandError) in
             for change in changes where !mark.setLabel(change.name, to: change.value) {
                 throw .usage("a machine can have at most \(ClusterModel.Limits.labels) labels")
             }
         }
+        let view = try session.clusterSnapshot(of: nil)
+        let name = try session.resolveMachine(machine, view)
+        var mark = view.marks[name] ?? MachineMark()
+        try label(&mark)
+        try ClusterConfigDelivery.run(to: name, marked: mark, session)
+        try session.updateMachines([name], "labeled", label)
     }
 }
 

@@ -83,7 +83,7 @@ struct RolloutAdapter: LeaderController {
         -> Write?
     {
         let (old, summary) = (cluster[next.kind], next.summary(in: cluster))
-        var operations = next.writes
+        var operations = next.writes(in: cluster)
         if let suspect = next.suspect, suspect != old?.suspect {
             let query = LogQuery(unit: suspect.unit, machine: suspect.machine, since: 0)
             guard case .lines(let lines)? = pass.queries.ask(.log(query)) else { return nil }

@@ -24,7 +24,7 @@ extension World {
                 return fail("the plan is blocked: \(plan.blockers)")
             }
             report.plannedWaves = max(report.plannedWaves, plan.waves)
-            write(rollout.writes)
+            write(rollout.writes(in: cluster))
         }
     }
 
@@ -64,7 +64,7 @@ extension World {
 
     private func control(_ control: RolloutControl, _ kind: RolloutKind) {
         if let rollout = try? control.apply(to: kind, in: cluster, at: now) {
-            write(rollout.writes)
+            write(rollout.writes(in: cluster))
         }
     }
 }

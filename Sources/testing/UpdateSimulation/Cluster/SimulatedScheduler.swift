@@ -41,7 +41,7 @@ struct SimulatedScheduler {
             let wasActive = world.cluster.active(kind) != nil
             let view = world.rolloutBug?.distort(world.cluster) ?? world.cluster
             if let next = RolloutController.advance(kind, in: view, world.inputs, at: world.time) {
-                world.write(next.writes)
+                world.write(next.writes(in: world.cluster))
             }
             if wasActive, world.scenario != .machine { world.check(world.cluster[kind]!) }
         }

@@ -45,7 +45,7 @@ extension World {
         let plan = RolloutPlan(.release(release), RolloutPlan.Options(), cluster, at: now)
         guard let rollout = try? plan.rollout(at: now) else { return }
         machines[machines.count - 1].receive(old.version)
-        write(rollout.writes)
+        write(rollout.writes(in: cluster))
         hasInterference = true
     }
 
