@@ -109,7 +109,7 @@ import UnitFiles
         ("healthcheck: {test: [CMD, a, b]}", #"HealthCmd=["a","b"] | HealthInterval=2s"#),
         ("healthcheck: {disable: true}", "!HealthCmd= | Check=none"),
         ("healthcheck: {test: [NONE]}", "!HealthCmd= | Check=none"),
-        ("command: seed", "Check=container | Ends=on-success"),
+        ("command: seed", "Check=container | Ends=on-exit"),
         ("x-martlet: {Job: true}", "!HealthCmd="),
     ])
     func anImagesHealthCheckCounts(keys: String, lines: String) throws {

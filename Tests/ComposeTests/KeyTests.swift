@@ -11,7 +11,7 @@ import UnitFiles
         ("expose: [8080]", "Port=8080 | Check=none | !Public= | !PublishPort="),
         (
             "ports: ['8080:80', '53:53/udp']",
-            "PublishPort=8080:80 | Public=8080 | Public=53/udp | !Update="
+            "PublishPort=8080:80 | PublishPort=53:53/udp | !Public= | !Update="
         ),
         (
             "ports: ['127.0.0.1:81:80', '[::1]:81:80']",
@@ -22,7 +22,7 @@ import UnitFiles
         ("ports: ['81:80', '80:8080']", "Port=none"),
         (
             "network_mode: host, ports: ['1:80']",
-            "Network=host | Public=80/tcp | !PublishPort= | !HostName="
+            "Network=host | PublishPort=80:80/tcp | !Public= | !HostName="
         ),
         ("network_mode: none", "Network=none | Port=none | !Annotation="),
         ("expose: [4001]", "Annotation=martlet.loopback=own"),
@@ -120,7 +120,7 @@ import UnitFiles
             "deploy: {replicas: 2, update_config: {order: stop-first}}, x-martlet: {domains: [a.org]}",
             "move never", "move never"
         ),
-        ("command: seed", "move onSuccess", "move onSuccess"),
+        ("command: seed", "inPlace onExit", "move onSuccess"),
         ("restart: 'no'", "inPlace onExit", "move onSuccess"),
         ("x-martlet: {overlap: true, ends: on-success}", "copy onSuccess", "move never"),
     ])

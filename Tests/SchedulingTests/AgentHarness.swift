@@ -27,7 +27,8 @@ struct AgentHarness {
     private(set) var published: [[UInt8]: [UInt8]] = [:]
     private(set) var isPublishing = false
     private(set) var hasSavedClusterID = false
-    private(set) var republished: [[UInt8]] = []
+    private(set) var probed: [[String]] = []
+    var republished: [[UInt8]] = []
     private(set) var admission = Admission.admitted
     private(set) var log: [String] = []
     private(set) var connections = 0
@@ -186,6 +187,7 @@ struct AgentHarness {
             return .file(operation, .done([]))
         case .gate(let unit, let end): gates[unit] = end
         case .admission(let new): admission = new
+        case .probePeers(let peers): probed.append(peers)
         case .log(let line): log.append(line.text)
         case .image(.pull(let image, let unit)): pulls[unit] = image
         case .image(.cancel(let unit)): pulls[unit] = nil

@@ -457,7 +457,20 @@ package struct Controller: Equatable, Sendable {
                 placement.anchor(of: $0, on: machine) == nil
             }
             let deadline = reboots.drainDeadline(of: machine)
-            let waits = now < deadline && reboots.drains(machine)
+            let isDraining = now < deadline && reboots.drains(machine)
+            let isJob = { [placement] (unit: UnitName) in
+                placement.places[unit.description].flatMap { placement.jobs[Int($0)].kind }.map {
+                    placement.kinds[$0].need.isJob
+                } == true
+            }
+            if isDraining, let job = units.first(where: isJob) {
+                wake(at: deadline)
+                if let note = reboots.wait(forJob: job.description, on: machine) {
+                    decisions.append(.noteReboot(machine, note))
+                }
+                continue
+            }
+            let waits = isDraining && !reboots.isAlone(machine)
             let first = waits ? left.first : nil
             let absence =
                 waits && first == nil

@@ -48,6 +48,7 @@ package struct Machine: Equatable, Sendable {
     package var memory: Int
     package var hasNetwork = false
     package var takesSecretVariables = false
+    package var takesSecretFiles = false
     /// It has no space for images or volumes.
     package var hasFullDisk = false
     package var isCordoned = false
@@ -71,8 +72,11 @@ package struct Machine: Equatable, Sendable {
     }
 
     func meets(_ requirement: Requirement) -> Bool {
-        requirement == .secretVariables
-            ? takesSecretVariables : requirement.isMet(by: values(of: requirement.label))
+        switch requirement {
+        case .secretVariables: takesSecretVariables
+        case .secretFiles: takesSecretFiles
+        default: requirement.isMet(by: values(of: requirement.label))
+        }
     }
 
     /// What it answers to: its name, its id, and the first 8 letters of that.

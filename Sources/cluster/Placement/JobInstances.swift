@@ -84,7 +84,10 @@ extension Controller {
             let assignments = placement.statuses(of: unit).filter { $0.version == version }
             let succeeded = assignments.first { $0.condition == .ended }
             guard let last = succeeded ?? assignments.first(where: { $0.condition == .hopeless })
-            else { continue }
+            else {
+                endIfLost(number, instances, &run)
+                continue
+            }
             let failure = failures["\(last.machine)/\(unit)"]
             run.end(
                 Run.Attempt(
@@ -93,6 +96,20 @@ extension Controller {
                 isWell: succeeded != nil)
         }
         if run.through >= instances.count { run.ended = max(1, clock) }
+    }
+
+    /// Nobody knows how far it came, so a job that must not be repeated has failed.
+    private func endIfLost(_ number: Int, _ instances: JobInstances, _ run: inout Run) {
+        guard instances.unitSpec.retry.attempts == 0,
+            instances.due == run.due || instances.due == nil,
+            let lost = placement.statuses(of: instances.unit(number)).first(where: {
+                !$0.isMachinePresent && $0.assigned?.target == .running
+            })
+        else { return }
+        let reason = "its machine was lost, and it may have run in part"
+        run.end(
+            Run.Attempt(instance: number, machine: lost.machine, reason: reason, exitCode: 0),
+            isWell: false)
     }
 
     private mutating func runInstances(_ wanted: [Int], _ instances: inout JobInstances, _ run: Run)

@@ -27,13 +27,14 @@ struct Need: Hashable, Sendable {
     var keepsData: Bool
     /// All that it has ever kept holds it on its machine, not only `volumes`.
     var isSticky: Bool
+    var isJob: Bool
     var drain: Int
     var marks: [Int32]
 
     init(_ unitSpec: UnitSpec, marks: [Int32]) {
         machine = unitSpec.machine
         beside = unitSpec.machineOf
-        metadata = unitSpec.metadata + (unitSpec.environmentSecret == nil ? [] : [.secretVariables])
+        metadata = unitSpec.metadata + unitSpec.releaseRequirements
         conflicts = unitSpec.conflicts
         replaces = unitSpec.replaces
         isGlobal = unitSpec.isGlobal
@@ -52,6 +53,7 @@ struct Need: Hashable, Sendable {
         volumes = unitSpec.volumes
         keepsData = unitSpec.keepsData
         isSticky = unitSpec.sticky == .forever
+        isJob = unitSpec.isJob
         drain = unitSpec.drain
         self.marks = marks
     }

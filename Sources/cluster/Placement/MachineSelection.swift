@@ -201,15 +201,20 @@ extension Placement {
         let assignment = jobs[job].assignments[on: host]
         if !machines.open.contains(host), let closed = machines.hosts[host].machine?.closed {
             let isDraining = machines.hosts[host].machine!.isDraining
-            guard assignment?.isAssigned == true, !isDraining || anchor(of: job, on: host) != nil
+            let finishes = kinds[kind].need.isJob && waitsForJobs
+            guard assignment?.isAssigned == true,
+                !isDraining || finishes || anchor(of: job, on: host) != nil
             else { return closed }
         }
         if let word = kinds[kind].need.machine, !machines.called(word).contains(Int32(host)) {
             return .another
         }
         guard machines.meets(kinds[kind].filter, host) else {
-            let isOld = machines.hosts[host].machine?.takesSecretVariables == false
-            return isOld && kinds[kind].need.metadata.contains(.secretVariables) ? .release : .label
+            let (machine, needs) = (machines.hosts[host].machine, kinds[kind].need.metadata)
+            let isOld =
+                machine?.takesSecretVariables == false && needs.contains(.secretVariables)
+                || machine?.takesSecretFiles == false && needs.contains(.secretFiles)
+            return isOld ? .release : .label
         }
         guard let own = assignment?.kind else {
             return machines.capacities[host].shortage(for: kinds[kind].weight)

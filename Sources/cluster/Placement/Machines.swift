@@ -51,6 +51,7 @@ struct Machines: Equatable, Sendable {
         if let machine { capacities[host].measure(machine) }
         if machine?.labels != old?.labels
             || machine?.takesSecretVariables != old?.takesSecretVariables
+            || machine?.takesSecretFiles != old?.takesSecretFiles
         {
             label(host)
         }

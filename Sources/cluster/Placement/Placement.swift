@@ -127,6 +127,8 @@ package struct Placement: Equatable, Sendable {
     var latentVolumes = LatentVolumes()
     var hints = RolloutHints()
     var spreading = Spreading()
+    /// A job stays on a draining machine until it has ended. In a `Rehearsal` none would.
+    var waitsForJobs = true
     var completions = Completions()
     /// Units with data that may have an assignment and no binding.
     var adoptions: [Int] = []

@@ -18,12 +18,15 @@ package struct RebootLocks: Equatable, Sendable {
         package var wave: UInt64
         /// The machine is not drained.
         package var keepsUnits: Bool
+        /// There is no other machine, so only its jobs are waited for.
+        package var isAlone = false
         /// Why it will never be granted; empty if it may be.
         package var calledOff: String
 
         package init(
             asked: UInt64, granted: UInt64 = 0, reason: String = "", isExclusive: Bool = false,
             drainSeconds: UInt32 = 0, wave: UInt64 = 0, keepsUnits: Bool = false,
+            isAlone: Bool = false,
             calledOff: String = ""
         ) {
             self.asked = asked
@@ -33,6 +36,7 @@ package struct RebootLocks: Equatable, Sendable {
             self.drainSeconds = drainSeconds
             self.wave = wave
             self.keepsUnits = keepsUnits
+            self.isAlone = isAlone
             self.calledOff = calledOff
         }
 
@@ -146,6 +150,23 @@ package struct RebootLocks: Equatable, Sendable {
                 && waiter.note.excludes(
                     other.note, inSameZone: (zones[other.machine] ?? zone) == zone)
         }
+    }
+
+    func isAlone(_ machine: String) -> Bool {
+        queue.contains { $0.machine == machine && $0.note.isAlone }
+    }
+
+    /// The `reason` of a request begins with this while it waits for a job.
+    package static let jobReason = "waiting for the end of the job"
+
+    /// Returns nil if the request says so already.
+    mutating func wait(forJob job: String, on machine: String) -> Request? {
+        let reason = "\(RebootLocks.jobReason) '\(job)'"
+        guard let place = queue.firstIndex(where: { $0.machine == machine }),
+            queue[place].note.reason != reason
+        else { return nil }
+        queue[place].note.reason = reason
+        return queue[place].note
     }
 
     /// When a draining machine may reboot although units remain.

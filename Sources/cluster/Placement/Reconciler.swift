@@ -171,6 +171,13 @@ package struct Reconciler: Equatable, Sendable {
             let mayBeRequested = desired.isStarted || (installed != nil && desired.target != .held)
             $0.mayHaveStartJob = mayBeRequested && !wasTaken
             $0.isUnread = installed != nil && !desired.isStarted
+            // The installed files are gone after a reboot.
+            if installed == nil, $0.runtimeOptions.runsOnce, desired.isStarted,
+                desired.target == .running, desired.exitCode == nil
+            {
+                $0.attempts = 1
+                $0.trouble = "its machine has rebooted, and it may have run in part"
+            }
         }
         dependents.set(name, text: desired.text)
         // Whether systemd has read it, nobody knows any more.
@@ -394,6 +401,34 @@ package struct Reconciler: Equatable, Sendable {
     package mutating func foundFenced(_ name: String) {
         guard entries[name]?.claim == Claim.none else { return }
         change(name) { $0.claim = .stale }
+    }
+
+    /// The units that must not run twice, and that the cluster starts elsewhere when it has lost this
+    /// machine, each with how long it waits for that. `hasData` is asked about latent volumes.
+    package func failovers(hasData: (UnitVolume) -> Bool) -> [(unit: String, after: Instant.Span)] {
+        func delay(_ name: String, seen: Set<String>) -> Instant.Span? {
+            guard !seen.contains(name), let options = entries[name]?.runtimeOptions else {
+                return .seconds(0)
+            }
+            guard let own = options.failover, !options.volumes.contains(where: hasData) else {
+                return nil
+            }
+            let others = options.beside.map { delay($0, seen: seen.union([name])) }
+            return others.contains(nil) ? nil : ([own] + others.compactMap { $0 }).max()
+        }
+        return names.compactMap { name in
+            guard let entry = entries[name], entry.desired?.target == .running,
+                entry.desired?.exitCode == nil, entry.runtimeOptions.isSingleton,
+                !entry.runtimeOptions.isExclusive
+            else { return nil }
+            return delay(name, seen: []).map { (name, $0) }
+        }
+    }
+
+    /// Stops the unit, and starts it no more until it is resumed. That is neither its end nor a failure.
+    package mutating func setSuspended(_ name: String, _ isSuspended: Bool) {
+        guard entries[name] != nil else { return }
+        change(name) { ($0.isSuspended, $0.due) = (isSuspended, .zero) }
     }
 
     /// Its fence has ended it: that was neither its own end nor a failure.
@@ -666,11 +701,25 @@ package struct Reconciler: Equatable, Sendable {
             }
         case .held:
             hold(name, &entry, &actions)
+        case .running where entry.isSuspended:
+            suspend(name, &entry, &actions)
         case .running:
             run(name, &entry, at: now, &actions)
         }
         report(name, &entry, &actions)
         entries[name] = entry
+    }
+
+    private mutating func suspend(_ name: String, _ entry: inout Entry, _ actions: inout [Action]) {
+        if entry.desired?.isStarted == true {
+            entry.desired?.isStarted = false
+            actions.append(.save(name, entry.desired))
+        }
+        if entry.state.isRunning {
+            stop(name, &entry, &actions)
+        } else if entry.mayHaveStartJob {
+            cancelStart(name, &entry, &actions)
+        }
     }
 
     /// Stops a unit once for each order to do so. Afterwards systemd may start it, unless it is exclusive.

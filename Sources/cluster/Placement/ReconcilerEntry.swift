@@ -87,6 +87,8 @@ extension Reconciler {
         var isStartRepeated = false
         /// A unit with which systemd stops this one is active again.
         var isDependencyBack = false
+        /// This machine is cut off, and the unit may run on another.
+        var isSuspended = false
         /// Why its volumes forbid a start.
         var obstacle: String?
 

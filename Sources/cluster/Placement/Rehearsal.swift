@@ -7,6 +7,12 @@ extension Placement {
         case stays(String, because: String)
         /// It keeps running, and is down while the machine reboots.
         case staysWithData(String, UnitVolume)
+
+        package var unit: String {
+            switch self {
+            case .moves(let unit, _), .stays(let unit, _), .staysWithData(let unit, _): unit
+            }
+        }
     }
 
     /// What becomes of a machine's units when it is emptied, by name.
@@ -24,6 +30,7 @@ package struct Rehearsal {
     package init(_ placement: Placement, at start: Instant = .zero) {
         (self.placement, now) = (placement, start)
         self.placement.spreading = Spreading()
+        self.placement.waitsForJobs = false
     }
 
     package mutating func set(_ hints: RolloutHints) { hints.apply(to: &placement) }

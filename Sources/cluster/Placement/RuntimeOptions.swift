@@ -1,4 +1,4 @@
-internal import Base
+package import Base
 package import UnitFiles
 
 /// The options of a unit that the agent applies.
@@ -10,6 +10,10 @@ package struct RuntimeOptions: Equatable, Sendable {
     private var isOneshot = false
     /// It must not run on two machines at once.
     package private(set) var isSingleton = false
+    /// How long after the loss of its machine the cluster starts it on another, unless it has data or
+    /// stays beside a unit of `beside`. Nil if it never does.
+    package private(set) var failover: Instant.Span?
+    package private(set) var beside: [String] = []
     /// It is a service with `Ends=`.
     private(set) var mayEnd = false
     package var secrets: [String] = []
@@ -28,6 +32,9 @@ package struct RuntimeOptions: Equatable, Sendable {
     /// Whether it is still started here when it has used up its attempts. A oneshot service with
     /// `Retry=0` is a command that must not be repeated.
     var retriesForEver: Bool { !isJob && !(isOneshot && retry.attempts == 0) }
+
+    /// It is a job that is not started again, however it was interrupted.
+    var runsOnce: Bool { isJob && retry.attempts == 0 }
 
     /// The pause after this many failures in a row.
     func pause(after failures: Int) -> Instant.Span {
@@ -55,6 +62,9 @@ package struct RuntimeOptions: Equatable, Sendable {
         isExclusive = unitSpec.isExclusive
         isJob = unitSpec.isJob
         isOneshot = file.value("Service", "Type") == "oneshot"
+        let stays = unitSpec.isGlobal || unitSpec.machine != nil || unitSpec.keepsData || runsOnce
+        failover = stays ? nil : unitSpec.sticky ?? .seconds(0)
+        beside = unitSpec.machineOf.map(\.description)
         mayEnd = unitSpec.lifecycle.ending != .never
         let isWatched =
             unitSpec.health == nil && !isJob && !isOneshot && Quadlet(file, of: name) != nil

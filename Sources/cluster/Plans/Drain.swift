@@ -26,6 +26,9 @@ package struct Drain {
     /// The units that `MachineID=` pins to the machine.
     package let pinned: [String]
     private var immovable: Set<String>
+    /// They end where they run.
+    private let jobs: Set<String>
+    private static let jobReason = "it is a job, and the drain waits for its end"
     private var explained: Set<String> = []
     /// The units that were healthy and stop first, until they have passed on another machine.
     private var successors: [(unit: String, timer: ReadinessTimer)] = []
@@ -43,14 +46,17 @@ package struct Drain {
         }
         self.machine = machine
         self.hasDeadline = hasDeadline
+        var specs = SpecCache(view)
+        let jobs = Set(view.toMove(from: machine).filter { specs[$0]?.spec.isJob == true })
+        self.jobs = jobs
         moves = view.machines[machine].map {
             view.placement().rehearse(
-                emptying: Machine($0, view.marks[machine], name: machine), at: .zero)
+                emptying: Machine($0, view.marks[machine], name: machine), at: .zero
+            ).map { jobs.contains($0.unit) ? .stays($0.unit, because: Drain.jobReason) : $0 }
         }
-        immovable = view.pinnedUnits(on: machine)
+        immovable = view.pinnedUnits(on: machine).subtracting(jobs)
         pinned = immovable.sorted()
         for case .staysWithData(let unit, _) in moves ?? [] { immovable.insert(unit) }
-        var specs = SpecCache(view)
         for case .moves(let unit, _) in moves ?? [] {
             guard let stored = specs[unit], !stored.desired.lifecycle(stored.spec).overlaps,
                 view.currentLocations(unit).contains(where: { $0.report?.passesChecks == true })
@@ -87,6 +93,7 @@ package struct Drain {
     }
 
     private func reason(for unit: String, in view: ClusterView) -> String? {
+        guard !jobs.contains(unit) else { return Drain.jobReason }
         let successor = view.currentLocations(unit).first {
             $0.machine != machine
                 && ($0.report?.health == .unproven || $0.report?.cause.isEmpty == false)

@@ -96,14 +96,15 @@ extension RebootRecord {
     package var note: RebootLocks.Request {
         RebootLocks.Request(
             asked: asked, granted: granted, reason: reason, isExclusive: exclusive,
-            drainSeconds: drainSeconds, wave: wave, keepsUnits: keepsUnits, calledOff: calledOff)
+            drainSeconds: drainSeconds, wave: wave, keepsUnits: keepsUnits, isAlone: isAlone,
+            calledOff: calledOff)
     }
 
     package init(_ note: RebootLocks.Request) {
         self.init(
             asked: note.asked, granted: note.granted, reason: note.reason,
             exclusive: note.isExclusive, drainSeconds: note.drainSeconds, wave: note.wave,
-            keepsUnits: note.keepsUnits, calledOff: note.calledOff)
+            keepsUnits: note.keepsUnits, calledOff: note.calledOff, isAlone: note.isAlone)
     }
 }
 

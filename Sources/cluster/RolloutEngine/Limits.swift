@@ -13,6 +13,8 @@ package enum RolloutLimits {
     static let verification: UInt64 = 600
     /// For a download, a drain, the disruption budget, and a machine that is offline or on hold.
     static let wait: UInt64 = 1_800
+    /// For the jobs of a draining machine, before that.
+    static let job: UInt64 = 6 * 3_600
     /// After this time a wave begins without the machines that have not installed the release, and an
     /// automatic rollout without those that were not offered it.
     static let stragglers: UInt64 = 120

@@ -1,4 +1,5 @@
 internal import ClusterModel
+internal import Placement
 internal import Wire
 
 /// Follows the machines of a release's rollout, which install, drain and reboot by themselves.
@@ -93,6 +94,17 @@ extension RolloutController {
         let others = names.filter { !rebooting.contains($0) }
         guard let first = others.first else { return }
         let drain = others.map { rollout.drainSeconds(of: $0, in: cluster) }.max() ?? 0
+        let waitsForJob = others.compactMap { cluster.rebootLocks[$0] }.contains {
+            $0.reason.hasPrefix(RebootLocks.jobReason)
+                && time < $0.asked / 1_000_000_000 + RolloutLimits.job
+        }
+        if waitsForJob {
+            // The drain has at least half of its time left when the job ends.
+            if time >= rollout.stepSince + RolloutLimits.wait / 2 { rollout.stepSince = time }
+            return report(
+                waitingFor: "a job on \(listed(machines: others)) to end",
+                until: rollout.stepSince + RolloutLimits.wait / 2)
+        }
         let limit = RolloutLimits.wait + UInt64(drain)
         guard time >= max(rollout.stepSince, rollout.since) + limit else {
             let isOffline = cluster.machines[first] == nil

@@ -133,6 +133,15 @@ struct OperationSteps {
 
     /// Nil if all have left the source; the step is then conditional on that. A lost machine cannot
     /// confirm it, but stops them as soon as it reads its assignments.
+    /// A job that is stopped halfway would do a part of its work twice.
+    private func runningJob(_ operation: VolumeOperation) -> String? {
+        var specs = SpecCache(draft.view)
+        return draft.records(of: operation.contents, on: operation.source).map(\.unit).first {
+            specs[$0]?.spec.isJob == true
+                && draft.location(of: $0, on: operation.source)?.assignment?.target == .running
+        }
+    }
+
     private func remainingUnit(_ operation: VolumeOperation) -> String? {
         let source = operation.source
         let absent = { (key: [UInt8]) in Compare(target: .mod, key: key, number: 0) }
@@ -264,7 +273,10 @@ struct OperationSteps {
         case .preparing: draft.enter(.copying, next)
         case .copying where operation.kind == .replicate:
             Handover(next, draft).recordStandby(isRecreated: report.recreated)
-        case .copying: draft.enter(.stopping, next)
+        case .copying:
+            guard let job = runningJob(operation) else { return draft.enter(.stopping, next) }
+            next.reason = "\(RebootLocks.jobReason) '\(job)'"
+            draft.change(operation) { $0 = next }
         case .finishing: draft.enter(.installing, next)
         default:
             guard remainingUnit(operation) == nil else { return }

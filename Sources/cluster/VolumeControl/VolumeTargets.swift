@@ -62,6 +62,9 @@ package final class VolumeTargets {
         {
             return "'\(name)' runs an earlier release, which has no SecretEnvironment="
         }
+        if !machine.takesSecretFiles, group.specs.values.contains(where: \.hasSecretFiles) {
+            return "'\(name)' runs an earlier release, which takes no files from a secret"
+        }
         let labels = Machine(machine, view.marks[name], name: name)
         let unfit = group.data.units.first { unit in
             guard let spec = group.specs[unit] else { return false }

@@ -60,7 +60,10 @@ package struct SchedulingOption: Sendable {
                 own ports, etcd's APIs and every route. Otherwise they reach there only DNS and \
                 what is public.
                 """,
-            values: "yes or no", defaultValue: "no, or yes without a namespace", example: "yes"),
+            values: "yes or no",
+            defaultValue:
+                "no; yes without a namespace, unless it is a Quadlet file without [X-Fleet]",
+            example: "yes"),
     ]
 
     private static let pace = SchedulingOption(
@@ -213,8 +216,9 @@ package struct SchedulingOption: Sendable {
         SchedulingOption(
             name: "Public",
             meaning: """
-                Open these ports of the unit's machine in the firewall, to clients outside the \
-                cluster. A container also publishes them, unless PublishPort= does.
+                Open these ports of the unit's machine to all addresses; a port that is only \
+                published admits private ones. A container also publishes them, unless \
+                PublishPort= does.
                 """,
             values: "a list of ports or ranges of ports, each optionally with /tcp or /udp",
             defaultValue: "none", example: "80 443 443/udp"),

@@ -17,6 +17,12 @@ package enum Limits {
 
     /// The lease on a machine ID lives as long as the machine's record.
     static let machineIDTTL: Int64 = 10
+    /// A machine without the store probes so many others at once, and is cut off after so many rounds
+    /// in a row without an answer.
+    static let (probedPeers, silentRounds) = (16, 2)
+    static let peerPause = Instant.Span.seconds(2)
+    /// From the start of the scheduler until its first probes, if it has not reached the store.
+    static let firstDoubt = Instant.Span.seconds(10)
     /// After a restart, the lease of the previous process has expired by this time.
     static let republication = Instant.Span.seconds(15)
     /// The record and the lease of a machine's previous boot expire within these attempts.

@@ -42,7 +42,9 @@ final class SchedulerService: Service {
         }
         let status = runsUnits ? "running units as machine '\(options.machine)'" : "scheduling only"
         agent = runsUnits ? try AgentShell(client, keyring, options, log) : nil
-        calls.blobs = agent.map { BlobServer($0.blobs, usesTLS: keyring != nil) }
+        calls.blobs = agent.map {
+            BlobServer($0.blobs, layerGuard: keyring.map { _ in LayerGuard(client: client) })
+        }
         calls.runner.containers = agent?.installer.containers
         (calls.volumes, calls.usage) = (agent?.volumes, agent?.usage)
         agent?.onAdmission = { [copy] admission in

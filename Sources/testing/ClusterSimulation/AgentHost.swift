@@ -31,6 +31,7 @@ final class AgentHost {
         driver = process.drive(Agent(machine: node.name, record: node.record)) { [unowned self] in
             perform($0)
         }
+        driver.send(.peers(world.nodes.filter { $0 !== node }.map(\.name)))
         driver.send(.start(saved: node.notes.keys.sorted().map(saved)))
         send(.loaded(node.ledger))
         if !node.inventory.volumes.isEmpty { measureVolumes() }
@@ -85,6 +86,13 @@ final class AgentHost {
             reportHealth(of: unit)
         case .monitor(let unit, _, _): monitored.remove(unit)
         case .image: break
+        case .probePeers(let names):
+            process.after(.seconds(1)) { [unowned self] in
+                let peers = world.nodes.filter { names.contains($0.name) }
+                let isAnswered =
+                    node.isReachable && peers.contains { $0.isReachable && $0.hasPower }
+                driver.send(.peersProbed(isAnswered: isAnswered))
+            }
         case .admission(let admission): world.note("\(node.name): \(admission)")
         case .log(let line): world.note("\(node.name): \(line.text)")
         }

@@ -95,7 +95,8 @@ extension ServiceConverter {
             }
         if service.isJob {
             let attempts =
-                try limit?.integer(0...UnitFiles.Limits.attempts) ?? (condition == "no" ? 0 : 2)
+                try limit?.integer(0...UnitFiles.Limits.attempts)
+                ?? (condition == nil || condition == "no" ? 0 : 2)
             let pause = try policy?["delay"].map {
                 " pause=\(UnitText.duration(milliseconds: try $0.milliseconds()))"
             }
@@ -115,8 +116,7 @@ extension ServiceConverter {
                 "Service", "RestartSec", UnitText.duration(milliseconds: try delay.milliseconds()),
                 delay)
         }
-        // Nothing tells a command that is meant to end from a worker, so it may end with 0 and stay
-        // done.
+        // Nothing tells a command that is meant to end from a worker, so it ends as in Docker.
         let hasOwnCommand = ["command", "entrypoint", "build"].contains { node[$0] != nil }
         let isServer = hasPorts || node["healthcheck"] != nil || service.options.usesIngress
         mayFinish =
@@ -129,7 +129,7 @@ extension ServiceConverter {
             )
         }
         guard mayFinish else { return }
-        if !service.isGlobal { ending = condition == "no" ? .onExit : .onSuccess }
+        if !service.isGlobal { ending = condition == "on-failure" ? .onSuccess : .onExit }
         // These lines also serve a global service, and a machine of an earlier release.
         add("Service", "Restart", "on-failure", node)
         add("Service", "RemainAfterExit", "yes", node)

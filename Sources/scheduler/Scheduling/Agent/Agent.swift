@@ -39,6 +39,7 @@ package struct Agent: Core {
     var restoredAt: Instant?
     var effects: [Effect] = []
     var volumeGate = VolumeGate()
+    var cutOff = CutOff()
     var record: MachineRecord
     private(set) var registration: Registration
     private var storeDeadline = Instant.never
@@ -58,7 +59,7 @@ package struct Agent: Core {
     package var due: Instant {
         min(
             canPlan ? nextPlan : .never, reconnection, storeDeadline, registration.due, fence.due,
-            assignments.nextRetry, restoreDelayEnd, reports.due, republication)
+            assignments.nextRetry, restoreDelayEnd, reports.due, republication, cutOff.due)
     }
 
     private var canPlan: Bool {
@@ -81,6 +82,8 @@ package struct Agent: Core {
         case .file(let operation, let result): handle(result, of: operation, at: now)
         case .image(let event): handle(event, at: now)
         case .ledger(let event): handle(event)
+        case .peers(let addresses): cutOff.peers = addresses
+        case .peersProbed(let isAnswered): handleProbes(isAnswered: isAnswered, at: now)
         case .health(let unit, let health):
             if case .unwell(let reason) = health {
                 effects.log(.warning, "'\(unit)' is unhealthy: \(reason)")
@@ -121,6 +124,7 @@ package struct Agent: Core {
         if assignments.nextRetry <= now { retryRemovals(at: now) }
         if restoreDelayEnd <= now { endRestoreDelay() }
         if republication <= now { republish() }
+        if cutOff.due <= now { checkCutOff(at: now) }
         if canPlan, nextPlan <= now { plan(at: time) }
         if fence.due <= now { fence.tick(at: now, &effects) }
         reports.setPulls(jobs.pulls, at: now)
@@ -152,6 +156,8 @@ package struct Agent: Core {
             awaitingStore[unit] = "its standby copy may have been promoted"
         }
         storeDeadline = now + Reconciler.storeTimeout
+        // The answer is there before a unit starts from its saved assignment.
+        (cutOff.state, cutOff.due) = (.doubting(silent: 0), now + Limits.firstDoubt)
         connect()
         registration.attempt(at: now, &effects)
     }
@@ -168,8 +174,9 @@ package struct Agent: Core {
     private mutating func register(
         at now: Instant, _ step: (inout Registration, inout [Effect]) -> Void
     ) {
-        let wasAdmitted = registration.isAdmitted
+        let (wasAdmitted, wasLost) = (registration.isAdmitted, registration.connectedSince == nil)
         step(&registration, &effects)
+        if wasLost, registration.connectedSince != nil { regainConnection() }
         guard registration.isAdmitted, !wasAdmitted else { return }
         if registration.isRestart { republication = now + Limits.republication }
         effects += [
@@ -200,7 +207,9 @@ package struct Agent: Core {
         switch event {
         case .reply(let call, let reply): handle(reply, to: call, at: now)
         case .update(_, let update): apply(update)
-        case .leaseLost: registration.leaseLost(at: now, &effects)
+        case .leaseLost:
+            registration.leaseLost(at: now, &effects)
+            if registration.connectedSince == nil { doubtConnection(at: now) }
         case .clusterChanged:
             registration.leaseLost(at: now, &effects)
             fence.clusterChanged(at: now, &effects)

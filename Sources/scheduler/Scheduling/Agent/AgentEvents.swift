@@ -22,6 +22,10 @@ extension Agent {
         case machineHealth(MachineHealth)
         /// The machine has another address.
         case moved(address: String, listen: String)
+        /// The addresses of the other machines that are online, or that last were.
+        case peers([String])
+        /// The outcome of `probePeers`.
+        case peersProbed(isAnswered: Bool)
     }
 
     package enum Effect: Equatable, Sendable {
@@ -45,6 +49,8 @@ extension Agent {
         /// Lets the unit send to the network until this time; nil removes the limit. See `FenceGate`.
         case gate(String, until: Instant?)
         case admission(Admission)
+        /// Finds out whether any of these machines answers; completed by `peersProbed`.
+        case probePeers([String])
         case log(LogLine)
     }
 

@@ -59,6 +59,7 @@ extension Agent {
         for name in assignments.rejected.subtracting(names).sorted() { remove(name) }
         for (name, value) in assigned { set(name, value, isFromSnapshot: true) }
         (hasAssignments, awaitingStore) = (true, [:])
+        resumeUnits()
     }
 
     private mutating func unitName(_ pair: KeyValue) -> String? {

@@ -28,6 +28,7 @@ final class AgentShell {
     private let healthChecker: HealthChecker
     private let containerWatcher: ContainerWatcher
     private let groups = UnitGroups()
+    private let peers: PeerShell
     private let loadSampler: LoadSampler
     private let volumeSampler: VolumeSampler
     private let healthSampler: HealthSampler
@@ -80,6 +81,7 @@ final class AgentShell {
             runner.send(.machineHealth($0))
         }
         conflict = LeasedRecords(client) { _ in }
+        peers = PeerShell(client, options) { runner.send(.peers($0)) }
         memoryTrimmer = MemoryTrimmer(on: loop)
         volumes.onTask = { runner.send(.ledger(.task($0, isDone: $1))) }
         volumes.onNotes = { runner.send(.ledger(.notes($0))) }
@@ -150,6 +152,8 @@ final class AgentShell {
         case .monitor(let unit, let isUp, let policy): monitor(unit, isUp: isUp, policy)
         case .gate(let unit, let deadline): gates.set(unit, until: deadline)
         case .admission(let admission): setAdmission(admission)
+        case .probePeers(let addresses):
+            peers.probe(addresses) { [runner] in runner.send(.peersProbed(isAnswered: $0)) }
         case .log(let line): log.write(line)
         }
     }

@@ -298,7 +298,7 @@ final class ApplicationOperator {
         }
         if kind == .release { trial.host(node).updater.receive(release: 2) }
         rolledOut.insert(kind)
-        world.commit(rollout.writes)
+        world.commit(rollout.writes(in: trial.view))
     }
 
     private func control(_ control: RolloutControl, _ kind: RolloutKind) {
@@ -306,6 +306,6 @@ final class ApplicationOperator {
             return
         }
         world.note("user: \(control.verb) the rollout of the \(kind)")
-        world.commit(rollout.writes)
+        world.commit(rollout.writes(in: trial.view))
     }
 }

@@ -84,11 +84,11 @@ extension UpdateAgent {
             return nil
         }
         guard let lock = survey.lock, lock.granted != 0, !lock.keepsUnits else {
-            let seconds = view.isAlone ? 1 : drainSeconds
+
             return .requestLock(
                 RebootRecord(
-                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: seconds,
-                    wave: wave))
+                    asked: view.time * 1_000_000_000, exclusive: true, drainSeconds: drainSeconds,
+                    wave: wave, isAlone: view.isAlone))
         }
         journal.baseline = survey.baseline
         let isLeader = survey.voters.contains { $0.machine == view.name && $0.isLeader }
