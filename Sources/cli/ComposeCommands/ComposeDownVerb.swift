@@ -26,7 +26,8 @@ package struct ComposeDownVerb: Verb {
     @OptionGroup(title: "Project options") package var project: ComposeOptions
     @Flag(name: .shortAndLong, help: "Also delete the project's volumes, except external ones.")
     package var volumes = false
-    @Flag(help: "Do not ask before volumes are deleted.") package var yes = false
+    @Flag(help: "Do not ask before volumes, or a project from another folder, are deleted.") package
+        var yes = false
     /// Docker's flag for what this command does anyway.
     @Flag(help: .hidden) package var removeOrphans = false
     @OptionGroup package var grace: GracePeriodOption
@@ -37,6 +38,12 @@ package struct ComposeDownVerb: Verb {
         grace.warn(session)
         let client = ProjectClient(try project.name(session), session)
         let before = try client.read()
+        if let stranger = try project.namingSource(session).flatMap({
+            $0.objection(toProject: client.name, in: before)
+        }) {
+            session.note("warning: \(stranger.printable)")
+            try session.confirm(yes, "remove that project")
+        }
         let services = before.projects[client.name]?.services ?? []
         let names =
             volumes

@@ -1,6 +1,7 @@
 package import ArgumentParser
 package import CommandBase
 package import Compose
+internal import Wire
 
 /// The options that say which project a verb of `martlet compose` is about.
 package struct ComposeOptions: ParsableArguments {
@@ -74,6 +75,14 @@ package struct ComposeOptions: ParsableArguments {
         return try reporting(session) { () throws(ComposeError) in
             try ComposeProject.name(request, from: workstation)
         }
+    }
+
+    /// Where the project's files are, if only their directory says which project is meant.
+    func namingSource(_ session: CommandContext) throws(CommandError) -> ProjectSource? {
+        let (request, workstation) = (request(session), try Workstation(session))
+        return try reporting(session) { () throws(ComposeError) in
+            try ComposeProject.namingDirectory(request, from: workstation)
+        }.map { GitCommit.source(of: $0, session) }
     }
 
     /// The name of the project whose file is in this directory or above it.

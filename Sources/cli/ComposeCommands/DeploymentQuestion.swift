@@ -1,21 +1,28 @@
 internal import Base
+internal import ClusterModel
 internal import CommandBase
 internal import Projects
 
 /// Asks the operator about what the plans of one `up` would lose, and about each loss only once.
 struct DeploymentQuestion {
     private let session: CommandContext
+    /// It has the machines' reports about their networks.
+    private let firewalls: ClusterView
     private let isAgreed: Bool
     /// Those that were printed, and accepted.
     private(set) var warnings: [String] = []
 
-    init(session: CommandContext, isAgreed: Bool) {
+    init(session: CommandContext, _ firewalls: ClusterView, isAgreed: Bool) {
+        self.firewalls = firewalls
         self.session = session
         self.isAgreed = isAgreed
     }
 
-    mutating func confirm(_ plan: DeploymentPlan, olderCommit: String?) throws(CommandError) {
-        let losses = (olderCommit.map { [$0] } ?? []) + plan.losses
+    mutating func confirm(_ plan: DeploymentPlan, of draft: DeploymentDraft) throws(CommandError) {
+        try ask("replace that project", after: draft.stranger.map { [$0] } ?? [])
+        let losses =
+            (draft.olderCommit.map { [$0] } ?? []) + plan.losses + plan.closings
+            + plan.cuts(firewalls)
         try ask("deploy that", after: losses.map { "this \($0)" })
         try ask("deploy without keeping those writes", after: plan.unkeptWrites.map { [$0] } ?? [])
         try ask(

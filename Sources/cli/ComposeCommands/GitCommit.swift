@@ -2,6 +2,7 @@ internal import Base
 internal import CommandBase
 internal import Daemon
 internal import Projects
+internal import Wire
 
 /// Asks Git what a project is deployed from.
 enum GitCommit {
@@ -11,6 +12,19 @@ enum GitCommit {
     static func of(_ directory: String, _ session: CommandContext) -> String {
         let words = ["describe", "--always", "--dirty", "--abbrev=12", "--exclude=*"]
         return git(words, in: directory, session) ?? ""
+    }
+
+    /// `martlet-remote` copies the directory to a new place each time, and says where it is from.
+    static func source(of directory: String, _ session: CommandContext) -> ProjectSource {
+        let remote = git(["remote", "get-url", "origin"], in: directory, session)
+        let prefix = remote.flatMap { _ in
+            git(["rev-parse", "--show-prefix"], in: directory, session)
+        }
+        let copy = session.variable("MARTLET_REMOTE_COPY")?.split(separator: "=", maxSplits: 1)
+        let folder = copy.flatMap { $0.count == 2 ? directory.replacing($0[0], with: $0[1]) : nil }
+        return ProjectSource(
+            remote: remote, prefix: prefix ?? "",
+            folder: folder ?? "\(ThisMachine.name):\(directory)")
     }
 
     /// How the directory's `commit` stands to the one with the hash `running`. Nil if Git cannot say.
@@ -41,6 +55,6 @@ enum GitCommit {
         -> String?
     {
         let done = Subprocess(["git", "-C", directory] + words, timeout: timeout, on: session.loop)
-        return done.status == 0 ? String(done.output.prefix { !$0.isNewline }.prefix(80)) : nil
+        return done.status == 0 ? String(done.output.prefix { !$0.isNewline }.prefix(1_024)) : nil
     }
 }
