@@ -33,9 +33,47 @@ import Testing
         #expect(try written("hostname: a", machine) == "")
     }
 
+    private func newImage(at address: String = "10.0.0.1") -> MachineFacts {
+        var machine = MachineFacts()
+        (machine.isImage, machine.variables) = (true, Variables(addresses: [address]))
+        return machine
+    }
+
+    @Test func aNewMachineOfTheImageHasBothUnlessItDeclines() throws {
+        var machine = newImage()
+        #expect(try written("hostname: a", machine) == "container-network = yes|firewall = yes")
+        #expect(try written("martlet: {firewall: false}", machine) == "container-network = yes")
+        machine.stores = ["a"]
+        #expect(try written("hostname: a", machine) == nil)
+    }
+
+    @Test func aStoreWithoutTLSAdmitsItsMembersAndPrivateAddresses() throws {
+        let text =
+            "coreos: {etcd2: {initial-cluster: 'a=http://203.0.113.1:2380,b=http://203.0.113.2:2380'}}"
+        let lines = try #require(try written(text, newImage(at: "203.0.113.1"))).split(
+            separator: "|")
+        #expect(lines.count == 4 && lines[3].hasPrefix("firewall-open = 2390/tcp from 10.0.0.0/8 "))
+        #expect(lines[3].hasSuffix(" 203.0.113.1 203.0.113.2"))
+    }
+
+    @Test(arguments: [
+        ("10.0.0.1", "", false), ("203.0.113.1", "", true),
+        ("203.0.113.1", "martlet: {firewall: {open: [all from 203.0.113.0/24]}}", false),
+    ])
+    func discoveryOnAPublicAddressNeedsItsOwnFirewall(
+        address: String, more: String, isRefused: Bool
+    ) throws {
+        let text =
+            "coreos: {etcd2: {discovery: 'https://discovery.test/1f', initial-advertise-peer-urls: 'http://\(address):2380'}}\n"
+            + more
+        let plan = Plan(
+            try #require(read(text).config), for: newImage(at: address), naming: .ensure)
+        #expect(plan.diagnostics.contains { $0.kind == .error } == isRefused)
+    }
+
     /// Nil if the file is left alone.
     private func written(_ text: String, _ machine: MachineFacts) throws -> String? {
-        let plan = Plan(try #require(read(text).config), for: machine, naming: .leave)
+        let plan = Plan(try #require(read(text).config), for: machine, naming: .ensure)
         return plan.entries.first { $0.path == "/etc/martlet/network.conf" }.map {
             String(decoding: $0.bytes, as: UTF8.self).split(separator: "\n").dropFirst().joined(
                 separator: "|")

@@ -66,7 +66,7 @@ def test_a_static_list_and_a_proxy():
 
 @slow
 def test_a_discovery_token():
-    up(1, "#cloud-config\nmartlet: {discovery: {registry: '10.99.0.1:4003'}}\n")
+    up(1, "#cloud-config\nmartlet: {discovery: {registry: '10.99.0.1:4003'}, firewall: {open: [4003]}}\n")
     request = ("curl", "-fsS", "http://10.99.0.1:4003/new?size=2")
     url = until("there is a token", lambda: node("n1", *request, check=False).stdout.strip())
     for name in ("n2", "n3", "n4"):

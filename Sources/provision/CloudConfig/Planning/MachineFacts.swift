@@ -32,7 +32,13 @@ package struct MachineFacts: Equatable, Sendable {
     /// Joining has completed.
     package var hasJoined = false
 
+    /// It runs Martlet's image, and is not a host with the package, which has other services too.
+    package var isImage = false
+
     package init() {}
+
+    /// It belongs to no cluster yet.
+    var isNew: Bool { stores.isEmpty && !hasJoined }
 
     /// Whether the host name can identify the machine in a cluster.
     package var hasOwnHostName: Bool { MachineFacts.isOwn(hostName) }
@@ -52,6 +58,8 @@ package struct MachineFacts: Equatable, Sendable {
 /// The files that provisioning shares with the daemons.
 package enum Paths {
     package static let hostName = "/etc/hostname"
+    /// Only the image has it.
+    package static let bootFirewall = "/usr/lib/martlet/boot-firewall"
     package static let hosts = "/etc/hosts"
     package static let environment = "/etc/environment"
     package static let proxy = "/etc/martlet/proxy.env"
@@ -62,8 +70,6 @@ package enum Paths {
     /// Lasts until the next boot.
     package static let runtimeRecords = "/run/martlet-cloud-config"
     package static let joinSettings = "/etc/martlet/provision.conf"
-    /// It is not in `joinSettings`, where earlier releases would refuse it.
-    package static let foundsIsolated = "/etc/martlet/isolate-at-founding"
     package static let clusterSettings = "/etc/martlet/cluster.conf"
     /// Exists on a member that has joined as a worker. It is empty once the promotion has finished.
     package static let promotion = records + "/promotion"

@@ -1,11 +1,18 @@
+internal import Base
 internal import NetworkModel
 
 extension Plan {
     /// A cloud-config that does not mention the network or the firewall leaves it as it is, so that an
-    /// omission neither cuts the applications off nor opens the machine.
-    mutating func addNetworkFile(_ config: CloudConfig, _ machine: MachineFacts) {
+    /// omission neither cuts the applications off nor opens the machine. The image begins with both.
+    mutating func addNetworkFile(_ config: CloudConfig, _ machine: MachineFacts, _ naming: Naming) {
         let isFirewalls = { (line: String) in line.hasPrefix("firewall") }
-        let kept = machine.restoredNetworkSettings ?? machine.networkSettings
+        var kept = machine.restoredNetworkSettings ?? machine.networkSettings
+        if naming == .ensure, machine.isImage, machine.isNew, kept.isEmpty {
+            kept = Reader.networkLines(range: nil) + ["firewall = yes"]
+            if config.firewall == nil, let cluster = config.etcdCluster {
+                kept += openings(for: cluster, machine).map { "firewall-open = \($0)" }
+            }
+        }
         let lines =
             (config.network ?? kept.filter { !isFirewalls($0) })
             + (config.firewall ?? kept.filter(isFirewalls))
@@ -16,5 +23,25 @@ extension Plan {
             content: lines.isEmpty ? .absent : .file(Array(text.utf8), mode: 0o644))
         entry.daemon = ContainerNetwork.unit
         entries.append(entry.permanent)
+    }
+
+    /// Whoever reaches a store without TLS is root, so only those get there who may want to join.
+    private mutating func openings(for cluster: CloudConfig.EtcdCluster, _ machine: MachineFacts)
+        -> [String]
+    {
+        guard !cluster.isProxy else { return [] }
+        let isPublic = { (host: String) in IPAddress(host)?.isPrivate == false }
+        let own = cluster.address ?? machine.variables.values[.privateIPv4] ?? ""
+        if isPublic(own),
+            cluster.discoveryURL != nil || !cluster.members.allSatisfy(Names.isAddress)
+        {
+            let message =
+                "this cluster would have no TLS, and its members' public addresses are not listed, so "
+                + "anybody could be root on it. Use 'martlet cluster init', or say who may reach "
+                + "the machine: 'martlet: {firewall: {open: [all from RANGE]}}'"
+            diagnostics.append(Diagnostic(.error, message))
+        }
+        let sources = IPAddress.privateRanges + cluster.members.filter(isPublic)
+        return [2380, 2390].map { "\($0)/tcp from \(sources.joined(separator: " "))" }
     }
 }

@@ -55,7 +55,7 @@ package struct Plan: Equatable, Sendable {
             return entry
         }
         package var isJoinSetting: Bool {
-            [Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.foundsIsolated].contains(
+            [Paths.joinSettings, Paths.caCertificate, Paths.caKey].contains(
                 path)
         }
 
@@ -88,8 +88,9 @@ package struct Plan: Equatable, Sendable {
         var config = config
         config.cluster = config.cluster.map { machine.rotatedCA?.current($0) ?? $0 }
         if machine.wasPromoted, config.cluster?.role == .worker { config.cluster = nil }
-        let isNew = machine.stores.isEmpty && !machine.hasJoined
-        let given = config.hostName(for: machine.addresses) ?? (isNew ? config.etcdName : nil)
+
+        let given =
+            config.hostName(for: machine.addresses) ?? (machine.isNew ? config.etcdName : nil)
         switch naming {
         case .leave: hostName = given
         case .ensure: hostName = given ?? machine.defaultHostName
@@ -99,7 +100,7 @@ package struct Plan: Equatable, Sendable {
         let keys = SSHKeyPlan(config, for: machine)
         (sshEntries, entries) = (keys.entries, keys.entries)
         diagnostics += keys.diagnostics
-        addNetworkFile(config, machine)
+        addNetworkFile(config, machine, naming)
         addFiles(config.files, machine)
         entries += config.units.flatMap(Plan.entries)
         addSystemFiles(config, machine)
@@ -189,8 +190,7 @@ package struct Plan: Equatable, Sendable {
                 Entry(path: Paths.caCertificate, content: .file($0.bytes, mode: 0o644))
             },
             cluster.caKey.map { Entry(path: Paths.caKey, content: .file($0.bytes, mode: 0o600)) },
-            cluster.isolates
-                ? Entry(path: Paths.foundsIsolated, content: .file([], mode: 0o644)) : nil,
+
             Entry(path: Paths.joinSettings, content: .file(settings, mode: 0o600)),
         ].compactMap { $0 }
     }

@@ -32,7 +32,7 @@ extension Reader {
         return Reader.networkLines(range: range)
     }
 
-    private static func networkLines(range: String?) -> [String] {
+    static func networkLines(range: String?) -> [String] {
         ["container-network = yes"] + (range.map { ["network-range = \($0)"] } ?? [])
     }
 
