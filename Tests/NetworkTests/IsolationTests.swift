@@ -102,7 +102,9 @@ import Wire
     @Test func onlyWhatIsOpenToEveryoneIsPublic() throws {
         let openings = try ["9100", "6379 from 192.0.2.0/24"].map { try FirewallOpening($0) }
         var host = cluster.host("m1") { ($0.isMember, $0.openings) = (true, openings) }
-        host.publicPorts = [("a.service", PortRange(6379)), ("b.service", PortRange(25))]
+        host.unitPorts = [("a.service", PortRange(6379)), ("b.service", PortRange(25))].map {
+            ($0, PortOpening(ports: $1, reach: .everyone))
+        }
         let status = host.status(publicKey: "", firewall: nil, failure: nil)
         #expect(status?.exposure?.publicPorts == ["25/tcp", "9100/tcp"])
         #expect(status?.canIsolate == false && host.isolation == nil)

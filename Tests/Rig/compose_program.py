@@ -110,7 +110,7 @@ class Program:
         layers()
         shutil.copytree(SOURCE / self.name, PROJECT, ignore=shutil.ignore_patterns("__pycache__"))
         (PROJECT / ".env").write_text(f"COMPOSE_PROJECT_NAME={self.name}\nREGISTRY={REGISTRY}\n")
-        cluster(3, settings=SETTINGS, isolate=True)
+        cluster(3, settings=SETTINGS)
         os.environ.update(builder_environment())
         serve_registry()
 

@@ -121,11 +121,11 @@ def await_event(name, text):
     return until(f"{name}'s history has '{text}'", lambda: next((line for line in history(name) if text in line), None))
 
 
-def cluster(members, workers=0, settings=(), cli=MARTLET, more="", isolate=False):
+def cluster(members, workers=0, settings=(), cli=MARTLET, more=""):
     """Boots n1, n2, …, and waits until all have reported their version.
 
     `settings` are further lines for the key `martlet` of their cloud-configs, and `more` has further keys.
-    `cli` runs `cluster init`, with `--isolate` if `isolate` is true.
+    `cli` runs `cluster init`.
     """
 
     def config(role):
@@ -136,7 +136,7 @@ def cluster(members, workers=0, settings=(), cli=MARTLET, more="", isolate=False
         return text.replace("\nmartlet:\n", f"\nmartlet:\n{added}") + more
 
     listed = [f"--member=n{number}=10.99.0.{number}" for number in range(1, members + 1)]
-    init = [cli, "cluster", "init", FOLDER / "cluster", *listed, "--no-install", *(["--isolate"] * isolate)]
+    init = [cli, "cluster", "init", FOLDER / "cluster", *listed, "--no-install"]
     subprocess.run(init, check=True, capture_output=True)
     up(members, config("member"))
     for number in range(members + 1, members + workers + 1):

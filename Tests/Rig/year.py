@@ -250,7 +250,7 @@ def allowance(kind, name, before):
 def setup():
     global year
     os.environ.update(builder_environment())
-    cluster(3, isolate=True)
+    cluster(3)
     acme.start()
     year_project.push_image()
     year = Year()

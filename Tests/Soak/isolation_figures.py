@@ -95,7 +95,7 @@ def measure() -> None:
 
 def main(projects: int) -> None:
     try:
-        cluster(1, workers=1, settings=[REGISTRIES], isolate=True)
+        cluster(1, workers=1, settings=[REGISTRIES])
         serve_registry()
         push("cases/probe:1")
         deploy(projects)

@@ -30,7 +30,7 @@ def martlet(*words):
 
 def main():
     folder = FOLDER / "cluster"
-    init = [MARTLET, "cluster", "init", folder, "--member=n1=10.99.0.1", "--no-install", "--isolate"]
+    init = [MARTLET, "cluster", "init", folder, "--member=n1=10.99.0.1", "--no-install"]
     subprocess.check_output(init)
     vm("up", "1", "--image", image(), "--config", folder / "member.yaml", "--memory", "768")
     vm("add", "n2", "--config", folder / "worker.yaml", "--memory", "768")

@@ -68,7 +68,7 @@ def setup():
     (PROJECT / "token.txt").write_text("one")
     for words in (["init", "--quiet"], ["add", "compose.yaml"], ["commit", "--quiet", "--message", "Begin"]):
         git(*words)
-    cluster(3, isolate=True)
+    cluster(3)
     acme.start()
     martlet("backup", "target", "set", bucket.start(fails_every=0))
     os.environ.update(builder_environment())

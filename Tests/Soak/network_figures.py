@@ -113,7 +113,7 @@ def measure_latency(workers: list[str]) -> None:
 def main(machines: int) -> None:
     workers = [f"n{number}" for number in range(machines, 3, -1)][:8]
     try:
-        cluster(3, settings=application.SETTINGS, isolate=True)
+        cluster(3, settings=application.SETTINGS)
         measure_throughput()
         grow(machines)
         measure_idle_cost(workers)

@@ -82,7 +82,7 @@ def await_machines(count: int) -> None:
 def join(names: list[str], has_network: bool) -> float:
     """Returns the time from the creation of the first worker until the last has reported its version."""
     shutil.rmtree(FOLDER / "cluster", ignore_errors=True)
-    cluster(MEMBERS, settings=[] if has_network else ["network: false", "firewall: false"], isolate=has_network)
+    cluster(MEMBERS, settings=[] if has_network else ["network: false", "firewall: false"])
     config = (FOLDER / "cluster" / "worker.yaml").read_text()
     if not has_network:
         config = config.replace("  network: true\n  firewall: true\n", "")

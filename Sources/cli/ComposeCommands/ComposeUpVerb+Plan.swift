@@ -7,7 +7,10 @@ internal import Wire
 
 /// How `up` presents its plan.
 extension ComposeUpVerb {
-    func show(_ plan: DeploymentPlan, of project: ComposeProject, _ session: CommandContext) {
+    func show(
+        _ plan: DeploymentPlan, _ ports: [ProjectPort], of project: ComposeProject,
+        _ session: CommandContext
+    ) {
         if !plan.orphans.isEmpty {
             session.note(
                 "warning: \(Formatting.names(plan.orphans)) is no longer in the file, and keeps "
@@ -19,12 +22,6 @@ extension ComposeUpVerb {
                     + (dryRun ? ", unless the image has a VOLUME" : "")
                     + "; give a volume to any service that keeps data")
         }
-        let added = plan.entries.filter { $0.action == .add }.map(\.service.name)
-        if case let names = project.servicesWithoutRestart.filter(added.contains), !names.isEmpty {
-            session.note(
-                "unlike in Docker, a service without 'restart' starts again after a failure: "
-                    + Formatting.names(names))
-        }
         let (on, off) = plan.switchedAutoUpdates
         for (names, state) in [(on, "on"), (off, "off")] where !names.isEmpty {
             session.note("this turns automatic updates \(state) for \(Formatting.names(names))")
@@ -34,9 +31,17 @@ extension ComposeUpVerb {
                 "a build may also change \(Formatting.names(project.builds.map(\.service)))")
         }
         plan.show(session)
+        guard !ports.isEmpty, !session.isJSON else { return }
+        var table = Table(["PORT", "SERVICE", "REACHABLE FROM"])
+        for port in ports { table.add([port.ports, port.service, port.clients].map(\.printable)) }
+        session.terminal.print(table.text)
+        session.terminal.flush()
     }
 
-    func json(_ plan: DeploymentPlan, _ name: String, _ urls: [String], _ warnings: [String])
+    func json(
+        _ plan: DeploymentPlan, _ ports: [ProjectPort], _ name: String, _ urls: [String],
+        _ warnings: [String]
+    )
         -> JSON
     {
         let changes = plan.entries.compactMap { entry in
@@ -57,10 +62,17 @@ extension ComposeUpVerb {
                 ("remedy", $0.remedy.map(JSON.string) ?? .null),
             ])
         }
+        let reach = ports.map {
+            Rendering.object([
+                ("service", .string($0.service)), ("ports", .string($0.ports)),
+                ("reachable_from", .string($0.clients)),
+            ])
+        }
         return Rendering.object([
             ("project", .string(name)), ("version", .integer(Int64(clamping: plan.record.version))),
             ("changes", .array(changes)), ("urls", .array(urls.map(JSON.string))),
-            ("outages", .array(outages)), ("warnings", .array(warnings.map(JSON.string))),
+            ("ports", .array(reach)), ("outages", .array(outages)),
+            ("warnings", .array(warnings.map(JSON.string))),
         ])
     }
 }

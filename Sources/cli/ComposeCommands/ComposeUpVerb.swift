@@ -1,12 +1,16 @@
 package import ArgumentParser
 internal import Base
 internal import ClusterModel
+internal import ClusterOperations
 internal import ClusterQueries
 package import CommandBase
 internal import Compose
 internal import EventLoop
 internal import Plans
+internal import Problems
 internal import Projects
+internal import RPC
+internal import TLS
 internal import UnitFiles
 package import Volumes
 internal import Wire
@@ -25,8 +29,8 @@ package struct ComposeUpVerb: Verb {
                 order of 'depends_on'. If a service does not become healthy, the whole project \
                 returns to its previous version. The cluster does this by itself, so the deployment \
                 goes on if the command is interrupted. It asks before it deletes a standby copy, keeps \
-                fewer backups, opens a domain, returns a secret to an earlier value, or deploys an \
-                older commit. --wait-timeout is another name for --timeout.
+                fewer backups, opens a domain, opens or closes a port, returns a secret to an earlier \
+                value, deploys an older commit, or replaces a project from another folder. --wait-timeout is another name for --timeout.
                 """)
     }
     @OptionGroup(title: "Project options") package var project: ComposeOptions
@@ -54,7 +58,7 @@ package struct ComposeUpVerb: Verb {
     @Flag(
         name: .shortAndLong,
         help:
-            "Do not ask before a volume is added or left behind, protection is weakened, or an older commit is deployed."
+            "Do not ask."
     )
     package var yes = false
     @Option(
@@ -92,6 +96,7 @@ package struct ComposeUpVerb: Verb {
         throws(CommandError)
     {
         let client = ProjectClient(project.name, session)
+        warnOfExpiry(session)
         var draft = try DeploymentDraft(project, only: services, client)
         draft.removesOrphans = removeOrphans
         draft.origin = DeploymentOrigin(
@@ -102,18 +107,21 @@ package struct ComposeUpVerb: Verb {
         if forceRecreate { draft.recreated = Set(services.isEmpty ? project.services : services) }
         // A build can take long, so whatever else can fail comes first.
         let preview = try draft.plan(isQuiet: false)
-        if !isSilent { try warnWithoutIsolation(session) }
-        var question = DeploymentQuestion(session: session, isAgreed: yes || dryRun)
-        try question.confirm(preview, olderCommit: draft.olderCommit)
+        let firewalls = ClusterReader.firewalls(session)
+        var question = DeploymentQuestion(session: session, firewalls, isAgreed: yes || dryRun)
+        try question.confirm(preview, of: draft)
         let conflicts = MountQuestion(client: client, given: onConflict, isDryRun: dryRun)
         let mounts = try MountDelivery(draft.localVolumes, client, conflicts)
         try mounts.confirmCreations(in: preview, isAgreed: yes || dryRun)
         try draft.findImages(building: !noBuild && !dryRun, mayBeMissing: dryRun)
         try draft.pushFiles(isDryRun: dryRun)
         let plan = try begin(&draft, mounts, client, &question)
-        if !isSilent { show(plan, of: project, session) }
+        let ports = isSilent ? [] : plan.ports(firewalls)
+        if !isSilent { show(plan, ports, of: project, session) }
         guard !dryRun, !noBlock else {
-            if session.isJSON { session.print(json(plan, project.name, [], question.warnings)) }
+            if session.isJSON {
+                session.print(json(plan, ports, project.name, [], question.warnings))
+            }
             return
         }
         do { if plan.record.isActive { try client.follow(plan.record) } } catch {
@@ -134,7 +142,7 @@ package struct ComposeUpVerb: Verb {
         try showRuns(client, session)
         let domains = try DomainWait(client).run()
         session.print(
-            json(plan, project.name, domains.urls, question.warnings),
+            json(plan, ports, project.name, domains.urls, question.warnings),
             or: domains.summary(of: project.name))
         if let failure = domains.failure { throw .failed(failure) }
     }
@@ -149,7 +157,7 @@ package struct ComposeUpVerb: Verb {
         draft.edited = mounts.editedServices
         var (plan, isFirst) = (try draft.plan(), true)
         // A new image may keep its data elsewhere.
-        try question.confirm(plan, olderCommit: draft.olderCommit)
+        try question.confirm(plan, of: draft)
         for step in mounts.summary {
             client.session.note("this \(dryRun ? "would" : "will") \(step)")
         }
@@ -159,9 +167,9 @@ package struct ComposeUpVerb: Verb {
             if !exchange(&isFirst, with: false) {
                 // The deployment that came between may have added what this one lacks.
                 plan = try draft.plan()
-                try question.confirm(plan, olderCommit: draft.olderCommit)
+                try question.confirm(plan, of: draft)
             }
-            return plan.writes
+            return plan.writes(recording: draft.source)
         }
         if !plan.writes.isEmpty {
             client.recordRequest("deploy", units: plan.unitChanges.map(\.name))
@@ -170,12 +178,16 @@ package struct ComposeUpVerb: Verb {
         return plan
     }
 
-    private func warnWithoutIsolation(_ session: CommandContext) throws(CommandError) {
-        let (key, what) = (SystemKeys.isolation, "read whether networks are isolated")
-        guard try session.mayRead(key, what), try session.readKey(key, what) == nil else { return }
+    /// A pipeline's log is the only place where its owner would see that.
+    private func warnOfExpiry(_ session: CommandContext) {
+        guard let certificate = (try? session.keyring())?.context.certifiedKey?.certificate,
+            session.variable(PackedCredential.variable) != nil,
+            certificate.notAfter < Int64(Loop.wallClock.nanoseconds / 1_000_000_000)
+                + Problem.credentialNotice
+        else { return }
         session.note(
-            "warning: networks do not separate services in this cluster: every container reaches "
-                + "every other. Try 'martlet isolation on'")
+            "warning: this credential ends on \(Day.text(certificate.notAfter)). "
+                + "'martlet cluster credential' makes a new one")
     }
 
     private func showRuns(_ client: ProjectClient, _ session: CommandContext) throws(CommandError) {

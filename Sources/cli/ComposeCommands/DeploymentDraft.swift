@@ -27,6 +27,9 @@ struct DeploymentDraft {
     private(set) var localVolumes: [ComposeConversion.LocalVolume] = []
     /// Why the project's commit is older than the one that ran at the last plan.
     private(set) var olderCommit: String?
+    /// Why the project of this name, at the last plan, may be another application.
+    private(set) var stranger: String?
+    let source: ProjectSource
     /// By the hash of the running commit.
     private var checkouts: [String: Checkout] = [:]
     private let project: ComposeProject
@@ -59,6 +62,7 @@ struct DeploymentDraft {
         (self.project, self.client, self.readsSecrets) = (project, client, readsSecrets)
         selected = Set(services.isEmpty ? project.services : services)
         named = Set(services)
+        source = GitCommit.source(of: project.directory, client.session)
         for secret in project.secrets where readsSecrets {
             let value = try reporting(client.session) { () throws(ComposeError) in
                 try project.content(of: secret)
@@ -121,18 +125,23 @@ struct DeploymentDraft {
     /// Reads the cluster, and plans. Warnings about ports are printed unless `isQuiet`.
     mutating func plan(isQuiet: Bool = true) throws(CommandError) -> DeploymentPlan {
         let view = try client.read(with: [.imagePins] + (needsHistory() ? [.history] : []))
+        stranger =
+            project.isNamedByDirectory ? source.objection(toProject: project.name, in: view) : nil
         compareCommit(view)
         var request = DeploymentRequest(project.name, [])
+        request.source = source
         request.secrets = try storedSecrets(owned: view.projects[project.name]?.secrets ?? [])
         let inputs = self.inputs(request.secrets, view)
         let convert = { [project] () throws(ComposeError) in try project.convert(inputs) }
         let conversion = try reporting(session, convert)
         show(conversion.warnings.map { "warning: \($0)" })
         show(project.exposedPasswords.map { "warning: \($0)" })
+        let obstacles = Concealment.obstacles(forProject: project.name, in: view)
         for unit in conversion.units {
             var service = DeploymentRequest.Service(unit)
-            let names = secretVariables(of: unit, view)
-            try planned { () throws(PlanRefusal) in try request.secrets.conceal(names, in: &service)
+            let wanted = concealment(of: unit, obstacles)
+            try planned { () throws(PlanRefusal) in
+                try request.secrets.conceal(wanted, in: &service)
             }
             request.services.append(service)
         }
@@ -164,7 +173,8 @@ struct DeploymentDraft {
 
     private mutating func compareCommit(_ view: ClusterView) {
         olderCommit = nil
-        guard !origin.commit.isEmpty, let running = RunningCommit(of: project.name, view),
+        guard !origin.commit.isEmpty, stranger == nil,
+            let running = RunningCommit(of: project.name, view),
             !running.matches(origin.commit)
         else { return }
         let checkout =
@@ -175,21 +185,27 @@ struct DeploymentDraft {
         olderCommit = checkout.flatMap(running.loss)
     }
 
-    private mutating func secretVariables(of unit: ComposeConversion.Unit, _ view: ClusterView)
-        -> Set<String>
-    {
-        guard readsSecrets, !unit.secretVariables.isEmpty else { return [] }
-        guard let old = ProjectSecrets.obstacle(toVariablesOf: project.name, view) else {
-            return unit.secretVariables
+    private mutating func concealment(
+        of unit: ComposeConversion.Unit, _ obstacles: (variables: String?, files: String?)
+    ) -> Concealment {
+        guard readsSecrets else { return Concealment() }
+        let exposed = [
+            ("variables", unit.variables.isEmpty ? nil : obstacles.variables),
+            ("files", unit.hasFiles ? obstacles.files : nil),
+        ]
+        for case (let kind, let old?) in exposed {
+            show([
+                "warning: the project's \(kind) are stored in plain text, because machine "
+                    + "'\(old.printable)' runs an earlier release"
+            ])
         }
-        show([
-            "warning: the values from '.env', 'env_file' and the shell are stored in plain text, "
-                + "because machine '\(old.printable)' runs an earlier release"
-        ])
-        return []
+        guard obstacles.variables == nil else { return Concealment() }
+        return Concealment(
+            outside: unit.outsideVariables, literals: unit.variables,
+            takesFiles: obstacles.files == nil)
     }
 
-    /// The unit of a run. Its secret variables are added to `secrets`.
+    /// The unit of a run. Its variables and files are added to `secrets`.
     mutating func unit(for run: ComposeRun, secrets: inout OneOffRun.Secrets, _ view: ClusterView)
         throws(CommandError) -> DeploymentRequest.Service
     {
@@ -204,8 +220,9 @@ struct DeploymentDraft {
                     + "data; only a volume with a name is shared")
         }
         var service = DeploymentRequest.Service(unit)
-        let names = secretVariables(of: unit, view)
-        try planned { () throws(PlanRefusal) in try secrets.conceal(names, in: &service) }
+        let obstacles = Concealment.obstacles(forProject: project.name, in: view)
+        let wanted = concealment(of: unit, obstacles)
+        try planned { () throws(PlanRefusal) in try secrets.conceal(wanted, in: &service) }
         return service
     }
 
@@ -217,10 +234,7 @@ struct DeploymentDraft {
     }
 
     private func storedSecrets(owned: [String]) throws(CommandError) -> ProjectSecrets {
-        let hasVariables = project.hasSecretVariables || !owned.isEmpty
-        guard !project.secrets.isEmpty || readsSecrets && hasVariables else {
-            return ProjectSecrets()
-        }
+        guard !project.secrets.isEmpty || readsSecrets else { return ProjectSecrets() }
         let prefix = SystemKeys.secrets + Array("\(project.name):".utf8)
         var stored: [String: [UInt8]] = [:]
         try session.scan(prefix, "read the secrets of '\(project.name)'") {

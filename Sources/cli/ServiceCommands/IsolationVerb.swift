@@ -47,7 +47,7 @@ package struct IsolationVerb: Verb {
         let shown = setting == nil && !crossings.isEmpty ? IsolationVerb.lines(crossings) : []
         session.print(
             IsolationVerb.json(report, crossings),
-            or: (["isolation is \(report.isOn ? "on" : "off")"] + shown).joined(separator: "\n"))
+            or: ([report.summary] + shown).joined(separator: "\n"))
         if report.isOn, let obstacle = report.obstacle {
             session.note("warning: \(obstacle.printable)")
         }
@@ -57,11 +57,12 @@ package struct IsolationVerb: Verb {
     private func change(to setting: Setting, from old: IsolationReport, _ session: CommandContext)
         throws(CommandError) -> IsolationReport
     {
-        let (key, isOn) = (SystemKeys.isolation, setting == .on)
-        if old.isOn != isOn {
-            let write = GuardedWrite(key: key, operation: isOn ? .put(key, []) : .delete(key))
-            _ = try session.commit("turn isolation \(setting)", [write])
+        let isOn = setting == .on
+        let writes = [(SystemKeys.isolation, isOn), (SystemKeys.noIsolation, !isOn)].map {
+            key, isSet in
+            GuardedWrite(key: key, operation: isSet ? .put(key, []) : .delete(key))
         }
+        _ = try session.commit("turn isolation \(setting)", writes)
         let mirror = ClusterMirror(
             try session.client(), [.machines, .network], optional: [], in: nil, needsQuorum: true)
         defer { mirror.close() }
@@ -98,7 +99,8 @@ package struct IsolationVerb: Verb {
             ])
         }
         return Rendering.object([
-            ("enabled", .bool(report.isOn)), ("cuts", .array(connections)),
+            ("enabled", .bool(report.isOn)), ("projects", .strings(report.projects)),
+            ("cuts", .array(connections)),
             ("unable_machines", .array(report.unableMachines.map(JSON.string))),
         ])
     }

@@ -12,7 +12,18 @@ package struct IsolationReport: Equatable, Sendable {
     /// The machines that are online, and whose rules do not follow the setting yet.
     package let lateMachines: [String]
 
+    /// Those that are isolated although it is off.
+    package let projects: [String]
+
+    package var summary: String {
+        guard !isOn, !projects.isEmpty else { return "isolation is \(isOn ? "on" : "off")" }
+        return "isolation is on only for the projects \(projects.joined(separator: ", "))"
+    }
+
     package init(_ view: ClusterView) {
+        projects =
+            view.network.isIsolated
+            ? [] : view.network.isolatedProjects.filter(view.network.isolates).sorted()
         let (statuses, isOn) = (view.networkStatuses, view.network.isIsolated)
         let order = { (crossing: CrossingConnection) in
             "\(crossing.client) \(crossing.target) \(crossing.port)"

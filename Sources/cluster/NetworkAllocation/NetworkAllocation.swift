@@ -34,6 +34,7 @@ package struct NetworkAllocator: Sendable {
             + NetworkAllocator.changes(old.services, records, NetworkPlan.key(of:))
             + NetworkAllocator.changes(
                 old.exposures, allocation.exposures, NetworkPlan.key(ofExposure:))
+            + NetworkAllocator.isolations(view)
         guard !changes.isEmpty || allocation.range != old.range else { return nil }
         let key = SystemKeys.networkHead
         let head = NetworkHead(
@@ -53,6 +54,18 @@ package struct NetworkAllocator: Sendable {
         case .services, .machines, .nodes: !view.networkStatuses.isEmpty
         default: false
         }
+    }
+
+    /// Only this release's `up` records a project's source, and it has listed what isolation cuts. The
+    /// deployment ends first, because it may add the networks that keep a connection.
+    private static func isolations(_ view: ClusterView) -> [Operation] {
+        let key = { (project: String) in SystemKeys.isolatedProjects + project.utf8 }
+        let due = view.projects.filter {
+            $0.value.source != nil && $0.value.phase == .deployed
+                && view.network.wouldIsolate($0.key)
+        }
+        let gone = view.network.isolatedProjects.filter { view.projects[$0] == nil }
+        return due.keys.sorted().map { .put(key($0), []) } + gone.sorted().map { .delete(key($0)) }
     }
 
     /// Deletions come first, so that no batch leaves an address in two records.

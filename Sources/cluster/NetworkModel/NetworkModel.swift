@@ -44,7 +44,7 @@ package enum ContainerNetwork {
     package static let localInstancesFile = "/run/martlet/instances"
     /// The network's daemon lists the services here to which most connections fail. Discovery publishes them.
     package static let unreachableFile = runtimeFolder + "/unreachable"
-    /// The scheduler writes each unit's `Public=` to a file with the unit's name.
+    /// The scheduler writes each unit's `PortOpening`s to a file with the unit's name.
     package static let publicPortsFolder = "/run/systemd/martlet/public"
     /// The same for the lines of its `UnitNetworks`, if it has that section.
     package static let networksFolder = "/run/systemd/martlet/networks"

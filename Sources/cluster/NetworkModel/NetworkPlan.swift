@@ -32,8 +32,24 @@ package struct NetworkPlan: Equatable, Sendable {
     package var exposures: [String: HostExposure] = [:]
     /// The setting that makes networks separate containers.
     package var isIsolated = false
+    /// The operator has turned that off.
+    package var isOpen = false
+    /// Those that `up` has isolated in a cluster that began without isolation.
+    package var isolatedProjects: Set<String> = []
 
     package init() {}
+
+    /// Whether networks separate the containers of this namespace from all others.
+    package func isolates(_ namespace: String) -> Bool {
+        isIsolated || !isOpen && isolatedProjects.contains(namespace)
+    }
+
+    package var isolatesAny: Bool { isIsolated || !isOpen && !isolatedProjects.isEmpty }
+
+    /// Whether the project's next `up` isolates it.
+    package func wouldIsolate(_ project: String) -> Bool {
+        range != nil && !isOpen && !isolates(project)
+    }
 
     /// `value` is nil for a deleted key. Returns the service, if the key is that of one.
     @discardableResult
@@ -48,6 +64,14 @@ package struct NetworkPlan: Equatable, Sendable {
             ingress = value.flatMap { try? IngressHead(decoding: $0.span) }
         } else if key == SystemKeys.isolation {
             isIsolated = value != nil
+        } else if key == SystemKeys.noIsolation {
+            isOpen = value != nil
+        } else if let project = name(SystemKeys.isolatedProjects) {
+            if value == nil {
+                isolatedProjects.remove(project)
+            } else {
+                isolatedProjects.insert(project)
+            }
         } else if let machine = name(SystemKeys.hostExposures) {
             exposures[machine] = value.flatMap { try? HostExposure(decoding: $0.span) }
         } else if let machine = name(SystemKeys.networkPeers) {
@@ -71,10 +95,15 @@ package struct NetworkPlan: Equatable, Sendable {
         SystemKeys.serviceRecords + Array(service.description.utf8)
     }
 
+    private var isolationKeys: [[UInt8]] {
+        (isIsolated ? [SystemKeys.isolation] : []) + (isOpen ? [SystemKeys.noIsolation] : [])
+            + isolatedProjects.sorted().map { SystemKeys.isolatedProjects + $0.utf8 }
+    }
+
     package var keys: [[UInt8]] {
         (head == nil ? [] : [SystemKeys.networkHead])
             + (ingress == nil ? [] : [SystemKeys.ingressHead])
-            + (isIsolated ? [SystemKeys.isolation] : [])
+            + isolationKeys
             + exposures.keys.sorted().map(NetworkPlan.key(ofExposure:))
             + peers.keys.sorted().map(NetworkPlan.key(ofPeer:))
             + services.keys.sorted().map(NetworkPlan.key(of:))

@@ -33,6 +33,16 @@ package struct UnitRemoval {
         return GuardedWrite(key: deletion.key, operation: deletion)
     }
 
+    /// Deletes the secrets that `martlet run` has stored for the unit.
+    package var secretDeletion: GuardedWrite? {
+        guard let text = change.old?.spec.text,
+            UnitSpec(text, of: change.name).environmentSecret?.contains(".run.env.") == true
+        else { return nil }
+        let prefix = SystemKeys.secrets + change.name.runSecretPrefix.utf8
+        let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))
+        return GuardedWrite(key: prefix, operation: Operation(operation: .deleteRange(request)))
+    }
+
     package static func deletionOfDigests(of name: UnitName) -> Operation {
         let prefix = SystemKeys.key(UnitImage.pinPrefix(of: name))
         let request = DeleteRangeRequest(key: prefix, rangeEnd: SystemKeys.end(of: prefix))

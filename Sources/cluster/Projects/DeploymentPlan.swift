@@ -26,19 +26,24 @@ package struct DeploymentPlan {
                 $0.applied(to: nil).instanceCount(UnitSpec($0.text, of: name)) ?? 1
             }
             let (old, new) = (Entry.settings(stored.text), Entry.settings(wanted.text))
-            return Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
+            let keys = Set(old.keys).union(new.keys).filter { old[$0] != new[$0] }.sorted()
+            // The secret has another name also if only the origin of a value has changed.
+            let secrets = [stored, wanted].map { UnitSpec($0.text, of: name).environmentSecret }
+            return (keys.isEmpty && secrets[0] != secrets[1] ? ["Environment"] : keys)
                 + (counts[0] == counts[1] ? [] : ["replicas \(counts[0]) to \(counts[1])"])
         }
 
         private static func settings(_ text: String) -> [String: [String]] {
-            Dictionary(grouping: UnitFile(text).settings.filter { $0.key != "Count" }, by: title)
-                .mapValues { $0.map { "\($0.section) \($0.canonicalValue)" } }
+            Dictionary(
+                grouping: UnitFile(text).settings.filter {
+                    $0.key != "Count" && !$0.isValuesSecret
+                }, by: title
+            )
+            .mapValues { $0.map { "\($0.section) \($0.canonicalValue)" } }
         }
 
         private static func title(of setting: UnitFile.Setting) -> String {
-            let hasValues =
-                setting.key == "Secret" && setting.value.hasSuffix(":" + SecretVariable.credential)
-            guard !setting.isSecretVariable, !hasValues else { return "Environment" }
+            guard !setting.isSecretVariable else { return "Environment" }
             return [RelativeMount.section: "Volume", ServiceImage.section: "Image"][setting.section]
                 ?? (setting.section.hasPrefix("X-File") ? "File" : setting.key)
         }
@@ -114,6 +119,7 @@ package struct DeploymentPlan {
         (record.tags, record.autoUpdated, record.origin) = (
             tags, request.autoUpdated, request.origin
         )
+        record.source = request.source ?? previous.source
         if previous.isActive {
             record.completed = history.jobs(among: previous.services, previous)
         }
@@ -272,12 +278,13 @@ package struct DeploymentPlan {
     private func onlyConcealsEndedRun(
         _ service: DeploymentRequest.Service, _ request: DeploymentRequest, _ judge: ServiceJudge
     ) -> Bool {
-        guard let text = service.plainText,
-            view.jobState(of: service.unit.description) == .succeeded
-        else { return false }
-        var plain = service
-        plain.text = text
-        return entry(for: plain, isNamed: request.named.contains(service.name), judge).action == nil
+        guard view.jobState(of: service.unit.description) == .succeeded else { return false }
+        return service.openTexts.contains { text in
+            var open = service
+            open.text = text
+            return entry(for: open, isNamed: request.named.contains(service.name), judge).action
+                == nil
+        }
     }
 
     private mutating func restartDependents(_ request: DeploymentRequest) {

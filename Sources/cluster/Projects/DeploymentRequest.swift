@@ -7,8 +7,8 @@ package struct DeploymentRequest {
         package let name: String
         package let unit: UnitName
         package internal(set) var text: String
-        /// The same with the values of its secret variables; nil if it has none. It is never stored.
-        var plainText: String?
+        /// The same as earlier releases have stored it, with less in a secret. These are never stored.
+        var openTexts: [String] = []
         package let dependencies: [ServiceDependency]
         /// The volumes that it names, but that do not belong to the project.
         let externalVolumes: [String]
@@ -44,6 +44,8 @@ package struct DeploymentRequest {
     /// In a request of `ImageUpdates`, the services that get new images.
     var autoUpdated: [String] = []
     package var origin = DeploymentOrigin()
+    /// Nil leaves that of the project.
+    package var source: ProjectSource?
 
     /// Its units come from the cluster, so they say nothing new about a tag.
     var reusesUnits: Bool { origin.verb == .rollback || origin.verb == .scale }

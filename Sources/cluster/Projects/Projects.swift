@@ -85,7 +85,7 @@ extension ProjectRecord {
         ProjectRecord(
             version: version + 1, phase: phase, services: services, since: now.nanoseconds,
             secrets: secrets, id: id, volumes: volumes, pendingImages: pendingImages,
-            tags: phase == .removing ? [] : tags)
+            tags: phase == .removing ? [] : tags, source: source)
     }
 
     /// The phase as `--json` has it.

@@ -59,13 +59,27 @@ struct Destinations {
     func members(of network: String) -> Members {
         var members = Members()
         members.containers = announced.filter { $0.networks.contains(network) }.map(\.address)
-        for id in services[network] ?? [] {
+        add(services[network] ?? [], to: &members)
+        return members
+    }
+
+    /// The same for all that is of these namespaces.
+    func members(ofProjects projects: Set<String>) -> Members {
+        var members = Members()
+        members.containers = announced.filter {
+            projects.contains(ServiceID.namespace(of: $0.unit))
+        }.map(\.address)
+        add(records.plan.services.keys.filter { projects.contains($0.namespace) }, to: &members)
+        return members
+    }
+
+    private func add(_ services: [ServiceID], to members: inout Members) {
+        for id in services {
             if let address = records.plan.address(of: id) {
                 members.services.append(address.description)
             }
             for instance in instances(of: id) { add(instance, to: &members) }
         }
-        return members
     }
 
     private func add(_ instance: Instance, to members: inout Members) {

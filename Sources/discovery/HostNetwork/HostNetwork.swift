@@ -43,8 +43,8 @@ package struct HostNetwork: Sendable {
     package var records: NetworkRecords
     package var monitor = PeerMonitor()
     package var facts = HostFacts()
-    /// Each unit's `Public=`, in the order of their names.
-    package var publicPorts: [(unit: String, ports: PortRange)] = []
+    /// What each unit opens, in the order of their names.
+    package var unitPorts: [(unit: String, opening: PortOpening)] = []
     /// The subnet in which containers are started at present.
     package var subnetInUse: AddressRange?
     /// The one from before the network was turned off. Containers may still run in it.
@@ -124,7 +124,7 @@ package struct HostNetwork: Sendable {
 
     private var openings: Firewall {
         Firewall(
-            settings, publicPorts: publicPorts,
+            settings, unitPorts: unitPorts,
             isIngress: plan.ingress?.machines.contains(machine) == true,
             ingressPorts: plan.ingress?.ports ?? [],
             hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
@@ -161,7 +161,11 @@ package struct HostNetwork: Sendable {
 
     /// Nil if the machine cannot isolate its containers.
     package var isolation: Isolation? {
-        destinations.map { Isolation(runningContainers, $0, isOn: plan.isIsolated || wasIsolated) }
+        destinations.map {
+            Isolation(
+                runningContainers, $0, isOn: plan.isIsolated || wasIsolated,
+                projects: plan.isolatedProjects.filter(plan.isolates))
+        }
     }
 
     /// Nil if the machine wants neither feature. `firewall` and `isolates` are what the kernel has.

@@ -9,14 +9,18 @@ internal import Wire
 /// and judges the frames between two ports. The other table judges all that is routed, and knows the
 /// client by its MAC address, for IPv4 and IPv6 alike.
 ///
-/// While isolation is off, the same rules refuse nothing, and note what they would; see `Crossings`.
+/// While isolation is off, the same rules refuse only what comes from or goes to an isolated project.
+/// They note what else they would; see `Crossings`.
 package struct Isolation {
     private struct Port {
         let link: LocalContainer.Link
         let networks: UnitNetworks
+        let isIsolated: Bool
     }
 
     package let isOn: Bool
+    /// Those that are isolated although it is off.
+    private let projects: Set<String>
     private let range: AddressRange
     private let ports: [Port]
     private let destinations: Destinations
@@ -24,13 +28,22 @@ package struct Isolation {
     /// A connection with this bit in its mark has been judged. One from before is judged at its next packet.
     private static let mark = "0x8000000"
 
-    init(_ containers: [LocalContainer], _ destinations: Destinations, isOn: Bool) {
+    init(
+        _ containers: [LocalContainer], _ destinations: Destinations, isOn: Bool,
+        projects: Set<String> = []
+    ) {
+        self.projects = isOn ? [] : projects
         (self.isOn, self.destinations, range) = (isOn, destinations, destinations.range)
         let all = containers.flatMap { container in
-            container.links.map { ($0.index, Port(link: $0, networks: container.networks)) }
+            let isIsolated = isOn || projects.contains(ServiceID.namespace(of: container.unit))
+            return container.links.map {
+                ($0.index, Port(link: $0, networks: container.networks, isIsolated: isIsolated))
+            }
         }
         ports = Dictionary(all) { _, last in last }.sorted { $0.key < $1.key }.map(\.value)
     }
+
+    package var refusesAny: Bool { isOn || !projects.isEmpty }
 
     /// The links that the rules know.
     package var links: [Int64] { ports.map(\.link.index) }
@@ -107,8 +120,19 @@ package struct Isolation {
         [
             RuleTable.refusal,
             .init(name: "admit", rules: ["ct mark set ct mark | \(Isolation.mark) accept"]),
-            .init(name: "deny", rules: isOn ? ["goto refuse"] : Crossings.routedRules + ["accept"]),
+            .init(
+                name: "deny",
+                rules: isOn ? ["goto refuse"] : projectRules + Crossings.routedRules + ["accept"]),
         ]
+    }
+
+    private var isolatedLinks: [LocalContainer.Link] { ports.filter(\.isIsolated).map(\.link) }
+
+    private var projectRules: [String] {
+        let (local, found) = (isolatedLinks, destinations.members(ofProjects: projects))
+        let clients =
+            local.isEmpty ? [] : ["ether saddr \(Isolation.set(local.map(\.mac))) goto refuse"]
+        return clients + rules(to: found, local, "goto refuse")
     }
 
     private func client(_ port: Port) -> RuleTable.Chain {
@@ -121,7 +145,14 @@ package struct Isolation {
     }
 
     private func network(_ name: String, _ members: [LocalContainer.Link]) -> RuleTable.Chain {
-        let found = destinations.members(of: name)
+        RuleTable.Chain(
+            name: "net-\(name)",
+            rules: rules(to: destinations.members(of: name), members, "goto admit"))
+    }
+
+    private func rules(
+        to found: Destinations.Members, _ members: [LocalContainer.Link], _ verdict: String
+    ) -> [String] {
         // With br_netfilter, what stays on the bridge comes here too.
         let local = members.flatMap { $0.addresses + [$0.linkLocalAddress] }
         let hostPorts = Set(found.hostPorts.map(\.port.transport)).sorted().flatMap { transport in
@@ -132,15 +163,12 @@ package struct Isolation {
                 return own.isEmpty
                     ? nil
                     : "meta l4proto \(transport) ct original \(family.rawValue) daddr . "
-                        + "ct original proto-dst \(Isolation.set(own)) goto admit"
+                        + "ct original proto-dst \(Isolation.set(own)) \(verdict)"
             }
         }
-        return RuleTable.Chain(
-            name: "net-\(name)",
-            rules: Isolation.rules(found.services) { "ct original \($0) daddr \($1) goto admit" }
-                + Isolation.rules(found.containers + local) {
-                    "\($0) daddr \($1) goto admit"
-                } + hostPorts)
+        return Isolation.rules(found.services) { "ct original \($0) daddr \($1) \(verdict)" }
+            + Isolation.rules(found.containers + local) { "\($0) daddr \($1) \(verdict)" }
+            + hostPorts
     }
 
     private func toMachines(_ verdict: String) -> [String] {
@@ -219,8 +247,14 @@ package struct Isolation {
                 where: range.contains)
         else { return ["accept"] }
         let shared = port.networks.names.map { "jump net-\($0)" }
-        guard isOn else {
-            return ["meta pkttype != other accept"] + shared + Crossings.bridgeRules + ["accept"]
+        guard port.isIsolated else {
+            let isolated = isolatedLinks.map(\.mac)
+            let refusal =
+                isolated.isEmpty
+                ? [] : ["ether type != arp ether daddr \(Isolation.set(isolated)) drop"]
+            return ["meta pkttype != other accept"] + shared + refusal + Crossings.bridgeRules + [
+                "accept"
+            ]
         }
         let own = Isolation.set(
             link.addresses.filter { $0.contains(":") } + [link.linkLocalAddress])

@@ -114,7 +114,10 @@ package struct NetworkTrace {
     }
 
     private mutating func sharesNetwork(_ unit: String) -> Bool {
-        guard catalog.plan.isIsolated, catalog.plan.hasTunnels(machine) else { return true }
+        guard
+            [ServiceID.namespace(of: unit), service.namespace].contains(
+                where: catalog.plan.isolates), catalog.plan.hasTunnels(machine)
+        else { return true }
         let file = "\(ContainerNetwork.networksFolder)/\(unit)"
         let answer = ask(["sh", "-c", #"[ ! -e "$0" ] || cat "$0""#, file])
         guard answer.isSuccess else { return add(.network, false, answer.text) }

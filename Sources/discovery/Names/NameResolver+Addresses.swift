@@ -35,7 +35,7 @@ extension NameResolver {
     private func addresses(ofShared question: Question, _ catalog: Catalog) -> [IPAddress]? {
         let labels = question.name.labels
         let name = ServiceID.name(forDotted: labels.joined(separator: "."))
-        guard catalog.plan.isIsolated, isVisible(name),
+        guard catalog.plan.isolatesAny, isVisible(name),
             labels.count == 1 || question.wants(.a) || question.wants(.aaaa)
         else { return nil }
         let shared = catalog.services(named: spelled(name)).first {

@@ -4,8 +4,8 @@ internal import Containers
 /// A unit file with a `[Container]` section; see podman-systemd.unit(5). In the cluster and in systemd,
 /// `web.container` is `web.service`.
 package struct Quadlet {
-    /// One port of `PublishPort=`.
-    private struct Publication {
+    /// A `PublishPort=` of one port, which need not name that of the machine.
+    private struct Mapping {
         var hasAddress: Bool
         /// Nil lets podman choose.
         var host: UInt16?
@@ -63,7 +63,7 @@ package struct Quadlet {
     private var publicPublications: [String] {
         let options = file.settings.filter { $0.section == "X-Martlet" && $0.key == "Public" }
         guard !options.isEmpty, hasOwnNetwork else { return [] }
-        var published = values("PublishPort").compactMap { Quadlet.hostPorts(name.expand($0)) }
+        var published = values("PublishPort").compactMap { Publication(name.expand($0))?.host }
         return options.flatMap { UnitSpec.splitList(name.expand($0.value)) }.prefix(Limits.list)
             .compactMap { word in
                 guard let ports = try? PortRange(word), !published.contains(where: ports.overlaps)
@@ -73,19 +73,11 @@ package struct Quadlet {
             }
     }
 
-    static func hostPorts(_ publication: String) -> PortRange? {
-        let host = publication.split(separator: ":", omittingEmptySubsequences: false).dropLast()
-            .last
-        return host.flatMap {
-            try? PortRange(String($0) + (publication.hasSuffix("/udp") ? "/udp" : ""))
-        }
-    }
-
-    private var publications: [Publication] {
+    private var publications: [Mapping] {
         (values("PublishPort") + publicPublications).map { value in
             let text = name.expand(value).prefix { $0 != "/" }
             let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-            return Publication(
+            return Mapping(
                 hasAddress: parts.count > 2, host: parts.dropLast().last.flatMap { UInt16($0) },
                 container: parts.last.flatMap { UInt16($0) })
         }
@@ -207,6 +199,7 @@ package struct Quadlet {
         var lines: [(section: String, line: String)] = FileImage.settings(of: file)
             .filter { $0.section != "Install" && !$0.isAttachment && !$0.isAttachmentMarker }
             .filter { $0.key != "PublishPort" || !allocated.contains(name.expand($0.value)) }
+            .filter { $0.key != "PublishPort" || !values("Network").contains("host") }
             .filter { !$0.isSecretVariable }
             .compactMap(QuadletWords.protect)
             .map { ($0.section, "\($0.key)=\($0.value)") }

@@ -17,6 +17,8 @@ package struct Requirement: Hashable, Sendable, CustomStringConvertible {
 
     /// What a unit with `SecretEnvironment=` needs. No operator can give a machine this label.
     package static let secretVariables = Requirement(has: "=secret-variables")
+    /// The same for attached files that are in a secret.
+    package static let secretFiles = Requirement(has: "=secret-files")
 
     private init(has label: String) { (self.label, comparison, values) = (label, .equal, ["yes"]) }
 

@@ -16,6 +16,7 @@
 ///   unit, and `HostPorts` the ports that it allocates. `QuadletWords` keeps podman's generator from
 ///   changing a container's command.
 /// - `UnitAddress` is a unit's address on the container network, and `PortRange` a value of `Public=`.
+/// - `Publication` is a published port, and `PortOpening` says who may reach it.
 ///   `ReleasedAddresses` delays the reuse of an address, and `UnitNetworks` is the section `[X-Network]`.
 /// - `UnitMounts` finds a file's volumes, each a `UnitVolume`, and its host paths.
 /// - `FileOption` is a value of `File=`, and `FileMount` its content in the unit's text. `SecretMount`

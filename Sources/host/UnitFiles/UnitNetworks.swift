@@ -22,11 +22,16 @@ package struct UnitNetworks: Equatable, Sendable {
         usesClusterAPIs = namespace.isEmpty
     }
 
-    /// Nil if the file has no such section. An invalid setting grants nothing.
+    /// Nil if the file has no such section, and its namespace says it all. An invalid setting grants
+    /// nothing. Only units of the kinds that CoreOS ran reach the cluster's APIs without asking.
     init?(_ file: UnitFile, of name: UnitName, _ faults: inout [UnitFault]) {
         let settings = file.settings.filter { $0.section == UnitNetworks.section }
-        guard !settings.isEmpty else { return nil }
         self.init(namespace: name.prefix.contains(":") ? String(name.namespace ?? "") : "")
+        let mustAsk =
+            usesClusterAPIs && Quadlet(file, of: name) != nil
+            && !file.settings.contains { $0.section == "X-Fleet" }
+        guard !settings.isEmpty || mustAsk else { return nil }
+        if mustAsk { usesClusterAPIs = false }
         var named: Set<String> = []
         for setting in settings where faults.count < Limits.faults {
             do throws(UnitFault) {

@@ -25,7 +25,7 @@ package struct UnitSpec: Equatable, Sendable {
     package var ports: [UInt16] = []
     /// Those of `ports` that the unit does not need on a machine with the container network.
     package var optionalPorts: [UInt16] = []
-    /// The firewall opens these on the unit's machine.
+    /// Those of `Public=`. `PortOpening` has all that the firewall opens for the unit.
     package var publicPorts: [PortRange] = []
     /// The number of instances of a template.
     package var count: Int?
@@ -80,6 +80,8 @@ package struct UnitSpec: Equatable, Sendable {
     package var usesServiceChecks = false
     /// Nil without the section `[X-Network]`, which means `UnitNetworks(namespace:)`.
     package var networks: UnitNetworks?
+    /// It has attached files whose contents are in its secret.
+    package private(set) var hasSecretFiles = false
     /// Read them through `lifecycle`.
     package var lifecycleOptions = LifecycleOptions()
     /// It is a template whose instances all run on one machine.
@@ -108,6 +110,7 @@ package struct UnitSpec: Equatable, Sendable {
             name.isTemplate
             && (followsOwnInstance(name) || machine != nil && !nameInstance(options))
         optionalPorts = quadlet?.optionalPorts ?? []
+        hasSecretFiles = file.settings.contains(where: \.isSecretFile)
         usesServiceChecks = health == nil && file.settings.contains(where: \.isServiceOption)
         if name.isTemplate, followsOwnInstance(name) || nameInstance(options) {
             instanceOptions = options
@@ -162,7 +165,7 @@ package struct UnitSpec: Equatable, Sendable {
         var (resolved, faults) = (UnitSpec(), [UnitFault]())
         resolved.read(instanceOptions, of: instance, &faults)
         resolved.machineOf.removeAll { $0 == instance }
-        resolved.isGlobal = isGlobal
+        (resolved.isGlobal, resolved.hasSecretFiles) = (isGlobal, hasSecretFiles)
         (resolved.volumes, resolved.latentVolumes) = (volumes, latentVolumes)
         (resolved.hostPaths, resolved.keepsInstancesTogether) = (hostPaths, keepsInstancesTogether)
         (resolved.lifecycleOptions, resolved.count) = (lifecycleOptions, count)

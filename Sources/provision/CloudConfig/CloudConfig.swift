@@ -98,8 +98,6 @@ package struct CloudConfig: Equatable, Sendable {
         package var storeOptions: [String]
         /// The line of each of `storeOptions`.
         package var storeOptionLines: [Int]
-        /// If this member founds the cluster, networks separate containers from the start.
-        package var isolates = false
         package var line: Int
     }
 

@@ -15,8 +15,7 @@ enum FoundingRecord {
             let absences = [SystemKeys.founding, SystemKeys.recovery].map {
                 Compare(target: .mod, key: $0, number: 0)
             }
-            let isolates = FileStamp(of: Paths.foundsIsolated) != nil
-            let puts = [put] + (isolates ? [PutRequest(key: SystemKeys.isolation)] : [])
+            let puts = [put, PutRequest(key: SystemKeys.isolation)]
             let request = TxnRequest(
                 compare: absences, success: puts.map { Operation(operation: .put($0)) })
             return client.transact(request, policy, then: then)

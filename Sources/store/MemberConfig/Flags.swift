@@ -169,7 +169,8 @@ package struct Flags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Compact history older than this, such as 30m or 12h. Default: disabled.",
+            "Compact history older than this, such as 30m or 12h, or 'never'. Default: 48h, "
+                + "unless --auto-compaction-revisions is set.",
             valueName: "duration"))
     var autoCompactionAge: String?
 
@@ -469,16 +470,20 @@ package struct Options {
         settings.writeBuffer =
             try lookup(flags.writeBuffer, "write-buffer").map(Options.writeBuffer)
             ?? min(memory / Store::Limits.writeBufferShare, Options.largestWriteBuffer)
-        if let text = lookup(flags.autoCompactionAge, "auto-compaction-age") {
+        settings.compactionRevisions = try lookup(
+            flags.autoCompactionRevisions, "auto-compaction-revisions")
+        // The default leaves a daily incremental backup one day to spare.
+        let usual = settings.compactionRevisions == nil ? "48h" : "never"
+        if case let text = lookup(flags.autoCompactionAge, "auto-compaction-age") ?? usual,
+            text != "never"
+        {
             guard let age = Quantity.span(text), age >= .seconds(1) else {
                 throw ValidationError(
                     "invalid --auto-compaction-age '\(text)': expected a duration of at least 1s, "
-                        + "such as 12h")
+                        + "such as 12h, or 'never'")
             }
             settings.compactionAge = age
         }
-        settings.compactionRevisions = try lookup(
-            flags.autoCompactionRevisions, "auto-compaction-revisions")
         guard settings.compactionRevisions != 0 else {
             throw ValidationError(
                 "invalid --auto-compaction-revisions 0: at least 1 revision must be kept")

@@ -402,8 +402,9 @@ package struct UnitDestroyVerb: Verb {
             return removals.flatMap(\.writes)
         }
         // A user who may change only a namespace's units cannot delete the digests.
-        for write in removals.compactMap(\.digestDeletion) {
-            _ = try? session.commit("delete the image digests", [write])
+        for write in removals.flatMap({ [$0.digestDeletion, $0.secretDeletion] }).compactMap({ $0 })
+        {
+            _ = try? session.commit("delete what the units have left", [write])
         }
         try session.finish(removals.map(\.change), .destroyed, noBlock: arguments.noBlock)
     }

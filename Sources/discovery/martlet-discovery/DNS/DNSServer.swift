@@ -305,7 +305,9 @@ final class DNSServer {
     /// `then` gets nil if there is no answer.
     private func forward(_ question: Question, _ request: Request, then: @escaping Forwarder.Then) {
         // As in Docker, names are no way out of an internal network.
-        if request.container?.networks.isInternal == true, feed.catalog.plan.isIsolated {
+        if let container = request.container, container.networks.isInternal,
+            feed.catalog.plan.isolates(container.namespace)
+        {
             return then(nil)
         }
         forwarded += 1

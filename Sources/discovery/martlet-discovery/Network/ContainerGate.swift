@@ -17,7 +17,10 @@ final class ContainerGate {
     private static let isolatedFile = ContainerNetwork.isolatedFile
 
     static var hasHook: Bool { FileStamp(of: hook) != nil }
-    static var wasIsolated: Bool { FileStamp(of: isolatedFile) != nil }
+    static var wasIsolated: Bool { mark == [] }
+
+    /// The content of `isolatedFile`. It is empty unless only some projects are isolated.
+    private static var mark: [UInt8]? { try? SmallFile.read(isolatedFile, limit: 64) }
 
     init(on loop: Loop, onContainer: @escaping () -> Void) throws {
         signals = try Signals(on: loop, SIGUSR1, onContainer)
@@ -27,13 +30,14 @@ final class ContainerGate {
 
     /// Call it once the kernel has these rules, or has none.
     static func admit(_ isolation: Isolation?) throws {
-        guard let isolation, isolation.isOn else {
-            if wasIsolated { try SmallFile.remove(isolatedFile) }
+        guard let isolation, isolation.refusesAny else {
+            if mark != nil { try SmallFile.remove(isolatedFile) }
             return
         }
         let list = isolation.links.map { " \($0)" }.joined() + "\n"
         try SmallFile.replace(admittedFile, Array(list.utf8))
-        if !wasIsolated { try SmallFile.replace(isolatedFile, []) }
+        let wanted = isolation.isOn ? [] : Array("projects\n".utf8)
+        if mark != wanted { try SmallFile.replace(isolatedFile, wanted) }
     }
 
     func close() {

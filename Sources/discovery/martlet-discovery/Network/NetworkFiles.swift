@@ -73,8 +73,8 @@ final class NetworkFiles {
         }
         let folder = ContainerNetwork.publicPortsFolder
         guard let units = try? SmallFile.names(in: folder) else { return }
-        network.publicPorts = units.flatMap { unit in
-            NetworkFiles.lines(at: "\(folder)/\(unit)").compactMap { try? PortRange($0) }
+        network.unitPorts = units.flatMap { unit in
+            NetworkFiles.lines(at: "\(folder)/\(unit)").compactMap { PortOpening(line: $0) }
                 .map { (unit, $0) }
         }
     }

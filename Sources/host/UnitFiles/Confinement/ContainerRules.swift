@@ -89,7 +89,7 @@ extension SettingRules {
     /// `[ADDRESS:]HOST-PORTS:PORTS[/udp]`.
     private func needs(ofPublication value: String) -> Needs? {
         guard let text = unit.literal(value), text.isPlain(with: ".:-/[]"),
-            let ports = Quadlet.hostPorts(text)
+            let ports = Publication(text)?.host
         else { return nil }
         return [.grant(.port(ports))]
     }

@@ -11,6 +11,7 @@ extension Reader {
     ]
 
     mutating func cluster(_ value: YAML) -> CloudConfig.Cluster? {
+        // Folders of 66f1161e have `isolate`, which every new cluster is.
         let values = section(
             value, "martlet.cluster",
             keys: ["role", "members", "token", "ca-cert", "ca-key", "store-options", "isolate"])
@@ -28,12 +29,12 @@ extension Reader {
         for name in role == .member ? ["ca-cert", "ca-key"] : [] where values[name] == nil {
             error(value.line, "'\(name)' is missing in 'martlet.cluster'")
         }
-        let isolates = values["isolate"].map { flag($0, "isolate") } == true
+
         guard let role, let token else { return nil }
         return CloudConfig.Cluster(
             role: role, members: members, token: token, caCertificate: certificate, caKey: key,
             storeOptions: options.map(\.value), storeOptionLines: options.map(\.line),
-            isolates: isolates, line: value.line)
+            line: value.line)
     }
 
     private mutating func role(_ values: [String: YAML], line: Int) -> CloudConfig.Cluster.Role? {
