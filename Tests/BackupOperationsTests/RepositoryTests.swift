@@ -26,7 +26,14 @@ import Wire
             loop.run()
             try? FileManager.default.removeItem(atPath: root)
         }
-        try body(ResticRepository(try settings(), password: "first", earlier: [], on: loop), loop)
+        try body(try repository(password: "first", on: loop), loop)
+    }
+
+    private func repository(_ suffix: String = "", password: String, on loop: Loop) throws
+        -> ResticRepository
+    {
+        try ResticRepository(
+            .directory(root), series: name.series, suffix: suffix, password: password, on: loop)
     }
 
     private func settings() throws -> ResticSettings {
@@ -112,11 +119,28 @@ import Wire
         }
     }
 
+    @Test func anEarlierPasswordDoesNotOpenTheRepositoryOfALaterCA() throws {
+        try withRepository { first, loop in
+            let later = try repository("-ab", password: "second", on: loop)
+            #expect(try first.exists() && !later.exists())
+            let archives = try later.store(
+                ["a.tar"], as: try #require(first.snapshots().first).backup
+            ) { add in
+                try add([1, 2, 3])
+                try add([])
+            }
+            #expect(archives.map(\.repository) == ["-ab"] && files("keys").count == 1)
+            let thief = try repository("-ab", password: "first", on: loop)
+            #expect(BackupFailure.message(of: thief.open).contains("does not open"))
+        }
+    }
+
     @Test func aRepositoryThatNoPasswordOpensIsLeftAlone() throws {
         try withRepository { _, loop in
-            let other = ResticRepository(
-                try settings(), password: "third", earlier: ["second"], on: loop)
-            #expect(BackupFailure.message(of: other.open).contains("no password of this cluster"))
+            let other = try repository(password: "third", on: loop)
+            #expect(
+                BackupFailure.message(of: other.open).contains(
+                    "does not open its restic repository"))
             #expect(files("keys").count == 1)
         }
     }

@@ -38,17 +38,6 @@ import Testing
         #expect(stage.out.contains("martlet status --wait --config \(folder)/config"))
     }
 
-    @Test(arguments: [
-        ("election-ms=2000", #"auto-compaction-age: "48h""#),
-        ("auto-compaction-age=1h", #"auto-compaction-age: "1h""#),
-        ("auto-compaction-revisions=500", #"auto-compaction-revisions: "500""#),
-    ])
-    func aNewClusterCompacts(option: String, expected: String) throws {
-        #expect(initialize(["--store-option", option]) == 0)
-        let lines = try text(folder + "/member.yaml").split(separator: "\n")
-        #expect(lines.filter { $0.contains("auto-compaction") } == ["      \(expected)"])
-    }
-
     @Test(arguments: [true, false])
     func theFirewallIsOnUnlessItIsDeclined(isOn: Bool) throws {
         #expect(initialize(isOn ? [] : ["--no-firewall"]) == 0)
@@ -63,17 +52,20 @@ import Testing
         #expect(
             initialize() == 0
                 && initialize(["--context", "test", "--member", "10.0.0.2"], in: "second") == 0)
-        let pack = { (more: [String]) in
-            #expect(
-                stage.run(["cluster", "credential"] + more, atHost: false) == 0, "\(stage.err)")
-            return stage.out
+        let hosts = { (more: [String]) in
+            stage.run(["status", "--timeout", "1ms"] + more, atHost: false)
+            return ["10.0.0.1:", "10.0.0.2:"].filter(stage.err.contains)
         }
-        let (first, second) = (pack([]), pack(["--context", "test"]))
-        #expect(first != second && pack(["--config", stage.folder + "/second/config"]) == second)
+        #expect(hosts([]) == ["10.0.0.1:"] && hosts(["--context", "test"]) == ["10.0.0.2:"])
         stage.environment["MARTLET_CONTEXT"] = "test"
-        #expect(pack([]) == second && pack(["--context", "default"]) == first)
+        #expect(hosts([]) == ["10.0.0.2:"] && hosts(["--context", "default"]) == ["10.0.0.1:"])
+        let pki = { (name: String) in Array(try text("\(folder)/pki/\(name)").utf8) }
+        let first = try PackedCredential(
+            store: "10.0.0.1:2390", ca: pki("ca.crt"), certificate: pki("client-root.crt"),
+            key: pki("client-root.key")
+        ).text
         stage.environment = ["MARTLET_CREDENTIAL": "\"\(first)\r\n\""]
-        #expect(pack([]) == first)
+        #expect(hosts([]) == ["10.0.0.1:"])
         stage.environment = [
             "MARTLET_CREDENTIAL": String(first.dropLast(40)), "HOME": stage.folder,
         ]

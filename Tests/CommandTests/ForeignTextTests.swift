@@ -95,8 +95,8 @@ import Wire
         #expect(try JSON(parsing: Array(stage.out.utf8))["value"]?.text == text)
     }
 
-    @Test func aRoleForUnitsIsCalledRoot() {
+    @Test func aRoleForUnitsConfinesThem() {
         #expect(stage.run("store role add shop --units-of shop") == 0)
-        #expect(stage.err.contains("is root on the machines"))
+        #expect(stage.err.contains("project 'shop' is confined"))
     }
 }

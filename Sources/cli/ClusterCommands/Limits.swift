@@ -1,12 +1,16 @@
 internal import Base
+internal import ClusterQueries
+internal import Wire
 
 /// The size limits, intervals and default timeouts of these commands.
 enum Limits {
+    /// A machine that retires overwrites its store first.
+    static let roleChangeSeconds: Int64 = 300
     /// Bytes of a cloud-config that goes through the store.
     static let rolledOutConfig = 1 << 20
     /// How long a machine may take to accept a request, and how long it waits for the confirmation.
     static let changePickup = Instant.Span.seconds(30)
-    static let revertAfter = Instant.Span.seconds(60)
+    static let revertAfter = Instant.Span.seconds(UInt64(ConfigChange.usualConfirmationSeconds))
     static let changeLeaseSeconds: Int64 = 30
     /// How long `machine retire` keeps the lock for a machine that was told to stop.
     static let retirementHold = Instant.Span.seconds(120)

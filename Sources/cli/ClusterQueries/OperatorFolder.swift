@@ -1,4 +1,6 @@
+internal import Base
 package import CommandBase
+internal import EventLoop
 internal import Glibc
 package import Join
 internal import TLS
@@ -45,6 +47,19 @@ package struct OperatorFolder {
         certificates.contains { authorities.contains($0.fingerprint) }
     }
 
+    /// Where a new folder is made. That is not the present directory, where a build or a commit could
+    /// pick up its keys.
+    package static func place(_ given: String?, _ session: CommandContext) throws(CommandError)
+        -> String
+    {
+        guard given != "" else { throw .usage("the directory name is empty") }
+        if let given { return given }
+        guard let home = session.variable("HOME") else {
+            throw .usage("HOME is not set; name the directory")
+        }
+        return "\(home)/\(standardName)\(try UserContext(session).name.map { "-\($0)" } ?? "")"
+    }
+
     package var config: String { "\(path)/config" }
 
     package var pointer: [UInt8] {
@@ -67,6 +82,21 @@ package struct OperatorFolder {
                 "cannot update '\(path(of: role))': it needs one line that starts with 'members:'")
         }
         return text.bytes
+    }
+
+    /// The same with a token that admits only this machine.
+    package func cloudConfig(of machine: PlannedMachine, listing members: [ClusterMember])
+        throws(CommandError) -> (text: [UInt8], token: JoinToken)
+    {
+        let keys = CloudConfigText(try Descriptor.readAll(path: path(of: .member))).issuers
+        guard let issuer = keys.first(where: { authorities.contains($0.certificate.fingerprint) })
+        else { throw .failed("'\(path(of: .member))' does not have the key of this cluster's CA") }
+        let token = JoinToken(
+            for: machine.name, signedBy: issuer,
+            at: Int64(Loop.wallClock.nanoseconds / 1_000_000_000))
+        var text = CloudConfigText(try cloudConfig(of: machine.role, listing: members))
+        text.setToken(token, of: issuer.certificate)
+        return (text.bytes, token)
     }
 
     package func list(_ members: [ClusterMember]) throws(CommandError) {

@@ -10,6 +10,8 @@ package struct BackupIndex {
         var snapshot = ""
         var file = ""
         var size = 0
+        /// What follows the series in the name of its repository.
+        var repository = ""
     }
 
     package let name: BackupName
@@ -49,9 +51,12 @@ extension BackupIndex {
 
     private var snapshots: [JSON.Member] {
         let list = archives.map {
-            JSON([
-                "snapshot": .string($0.snapshot), "file": .string($0.file), "size": .count($0.size),
-            ])
+            JSON.object(
+                [
+                    .init("snapshot", .string($0.snapshot)), .init("file", .string($0.file)),
+                    .init("size", .count($0.size)),
+                ]
+                    + ($0.repository.isEmpty ? [] : [.init("repository", .string($0.repository))]))
         }
         let start = freshStart.map {
             JSON(["last_intact": .count($0.lastIntact), "accepted": .bool($0.isAccepted)])
@@ -75,7 +80,8 @@ extension BackupIndex {
         }
         archives = (json["archives"]?.items ?? []).map {
             Archive(
-                snapshot: $0["snapshot"]?.text ?? "", file: $0["file"]?.text ?? "", size: size($0))
+                snapshot: $0["snapshot"]?.text ?? "", file: $0["file"]?.text ?? "", size: size($0),
+                repository: $0["repository"]?.text ?? "")
         }
         guard let start = json["fresh_start"], let time = start["last_intact"]?.integer else {
             return

@@ -25,7 +25,7 @@ package struct CAKey {
 /// The keys of the backups of volumes and images.
 ///
 /// A member has only the present CA key. So the store keeps the password of each CA, with which a
-/// member opens the repository after a rotation, and adds the new password to it.
+/// member looks after the backups from before a rotation.
 struct BackupKeys {
     private let caKeys: [CAKey]
     /// Oldest first.
@@ -41,12 +41,19 @@ struct BackupKeys {
         }
     }
 
-    /// Newest first.
-    var storedPasswords: [String] { stored.reversed().map(\.password) }
+    /// The password of each repository, and what follows the series in its name. A password cannot
+    /// be taken back from a repository, so each CA after the first has its own. The key's comes last.
+    func repositories(upTo key: CAKey) -> [(suffix: String, password: String)] {
+        let own = (id: key.id, password: key.resticPassword)
+        let first = stored.first?.id ?? own.id
+        return (stored.filter { $0.id != own.id } + [own]).map {
+            ($0.id == first ? "" : "-\($0.id)", $0.password)
+        }
+    }
 
     /// This must precede the first use of the key's password.
     func store(_ key: CAKey, _ session: any BackupSession) throws {
-        guard !storedPasswords.contains(key.resticPassword) else { return }
+        guard !stored.contains(where: { $0.id == key.id }) else { return }
         let lines =
             stored.map { "\($0.id) \($0.password)\n" } + ["\(key.id) \(key.resticPassword)\n"]
         try session.put(

@@ -22,16 +22,18 @@ extension BackupSchedule {
         return pair.map { String(decoding: $0.value, as: UTF8.self) }
     }
 
-    /// The last revision that changed a unit, a project or the machine of a volume.
+    /// The last revision that changed a unit, a project or the machine of a volume, or revoked an access.
     static func lastChange(_ session: any BackupSession) throws -> Int64 {
         var revision = try session.volumeView().lastHandover
-        let request = RangeRequest(
-            key: SystemKeys.units, rangeEnd: SystemKeys.end(of: SystemKeys.units), limit: 1,
-            keysOnly: true, sortOrder: .descending, sortTarget: .byMod)
-        let answer: RangeResponse = try session.call("read the store") {
-            $0.range(request, session.retryPolicy, then: $1)
+        for prefix in [SystemKeys.units, SystemKeys.revocations, SystemKeys.joinTokens] {
+            let request = RangeRequest(
+                key: prefix, rangeEnd: SystemKeys.end(of: prefix), limit: 1, keysOnly: true,
+                sortOrder: .descending, sortTarget: .byMod)
+            let answer: RangeResponse = try session.call("read the store") {
+                $0.range(request, session.retryPolicy, then: $1)
+            }
+            revision = max(revision, answer.kvs.first?.modRevision ?? 0)
         }
-        revision = max(revision, answer.kvs.first?.modRevision ?? 0)
         let projects = RangeRequest(
             key: SystemKeys.projects, rangeEnd: SystemKeys.end(of: SystemKeys.projects))
         let _: RangeResponse = try session.call("read the projects") { client, then in

@@ -5,7 +5,7 @@
 ///   units, jobs, rolling updates, machines and rollouts.
 /// - `StoreReport` is what the store's members say about themselves.
 /// - `RebootSurvey` says whether a reboot would cost the quorum or a service.
-/// - `FirewallReport` is what a machine has open, and `ClosedPort` a published port that is not.
+/// - `FirewallReport` is what a machine has open, and `PortReach` who can reach a published port.
 /// - `ProjectRole` has the permissions of one project's deployer, and `MissingPermission` words a refusal.
 /// - `IsolationReport` says whether networks separate containers, and what that would cut.
 /// - `RolloutControl` is an operator's change to a rollout, and `RequestError` why one is refused.

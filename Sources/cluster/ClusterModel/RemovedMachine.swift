@@ -5,6 +5,9 @@ package enum RemovedMachine {
     /// Its content on a machine that was told to leave. Otherwise it is empty.
     package static let retired = Array("retired\n".utf8)
 
+    /// The change that a machine reports when it has retired.
+    package static let erasure = "erase the cluster's keys, its store and the data that has moved"
+
     package static let notice =
         "this machine was removed from the cluster, and runs none of its units. Its volumes are "
         + "still in /var/lib/containers/storage/volumes, and its units' state directories in "

@@ -84,6 +84,8 @@ package struct IngressPlanner: Sendable {
         let before = Set(view.network.ingress?.machines ?? [])
         return knownMachines(view).sorted().filter { name in
             guard let record = view.machines[name] else { return before.contains(name) }
+            // No client reaches it there, and an ingress machine has the domains' private keys.
+            guard !selector.isEmpty || !view.network.isBehindNAT(name) else { return false }
             let labels = record.labels(marked: view.marks[name])
             return selector.allSatisfy { requirement in
                 let found = labels.filter { $0.name == requirement?.label }.map(\.value)

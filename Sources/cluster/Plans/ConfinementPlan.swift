@@ -54,7 +54,7 @@ package struct ConfinementPlan {
         warnings =
             risky.filter { old?.grants.contains($0) != true }.map {
                 "the grant '\($0)' reaches the machines. Make sure that it cannot make a deployer root"
-            } + (view.network.isIsolated ? [] : [open])
+            } + (view.network.isolates(project) ? [] : [open])
     }
 
     /// A confinement changes only between deployments.

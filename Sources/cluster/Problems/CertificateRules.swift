@@ -10,7 +10,9 @@ extension ClusterView {
         let cas = (machines.values.compactMap(\.health) + [clientCertificates].compactMap { $0 })
             .compactMap(\.ca)
         let firstToEnd = cas.min { $0.notAfter < $1.notAfter }
-        return ofMachines + [ca(firstToEnd, at: now), rotation, client(at: now)].compactMap { $0 }
+        return ofMachines + Finding.credentials(ending: credentialEnds, at: now)
+            + [ca(firstToEnd, at: now), rotation, .exposure(of: exposedKeys), client(at: now)]
+            .compactMap { $0 }
     }
 
     /// Only the command moves a rotation on, and the old key gives full control until it ends.
@@ -86,4 +88,35 @@ private struct Expiry {
                 "\(opening) \(cause)",
                 run: command))
     }
+}
+
+extension Finding {
+    fileprivate static func exposure(of exposedKeys: some Collection<String>) -> Finding? {
+        guard !exposedKeys.isEmpty else { return nil }
+        let problem = Problem(
+            "ca-key", .caKeyExposed, .warning, .init(.cluster, "cluster"),
+            "has left the key of its CA on the disk of \(listed(machines: exposedKeys.sorted())), "
+                + "which was not erased", run: "martlet cluster rotate-ca")
+        return Finding(problem)
+    }
+
+    /// One that nobody has missed for as long after its end was not in use.
+    fileprivate static func credentials(ending credentialEnds: [String: Int64], at now: Instant)
+        -> [Finding]
+    {
+        let margin = Problem.credentialNotice
+        return credentialEnds.sorted { $0.key < $1.key }.compactMap { user, end in
+            guard end > Int64(now.seconds) - margin else { return nil }
+            return Expiry(CertificateValidity(notAfter: end), (margin, .min), at: now)?.finding(
+                "credential/\(user)", .credentialExpiring, .init(.cluster, "cluster"),
+                "has a credential of '\(user)' that",
+                run: "martlet cluster credential --name \(user.shellWord)")
+        }
+    }
+
+}
+
+extension Problem {
+    /// How long before its end a credential from `martlet cluster credential` is one, in seconds.
+    package static let credentialNotice: Int64 = 30 * 86_400
 }

@@ -2,6 +2,7 @@ internal import Base
 
 /// The thresholds and delays of the rules; docs/reference/health.md lists them.
 enum Limits {
+
     /// Unicode scalars of a problem's texts.
     static let textLength = 500
 

@@ -90,7 +90,8 @@ package struct TimelineRecorder: Sendable {
         case .pushedImages, .imagePin, .projectUnit, .deployment, .ingress: nil
         case .job, .rollingUpdate, .volume, .reboot, .node, .nameConflict, .removedMachine, .ban,
             .problem,
-            .webhookStatus, .outages, .backups, .caRotation, .networkStatus, .networkPlan:
+            .webhookStatus, .outages, .backups, .caRotation, .exposedKey, .credential,
+            .clusterConfigs, .networkStatus, .networkPlan:
             nil
         }
     }

@@ -1,3 +1,4 @@
+internal import Base
 package import UnitFiles
 package import Wire
 
@@ -13,11 +14,13 @@ package enum UnitSlices {
 
     /// The file of `all`. It leaves the machine 256 MiB and a sixteenth of its memory, but no more than
     /// 1 GiB or a third. The kernel keeps about 120 MiB of that. With less, the daemons' code is evicted
-    /// before the units reach their limit, and the machine thrashes.
+    /// before the units reach their limit, and the machine thrashes. No unit reaches a cloud's
+    /// metadata, not even as root on the machine's network.
     package static func file(memory: UInt64) -> String {
         let reserve = min(256 << 20 + memory / 16, 1 << 30, memory / 3)
         return "[Unit]\nDescription=The cluster's units\n[Slice]\n"
             + "MemoryMax=\(memory - reserve)\nTasksMax=80%\n"
+            + "IPAddressDeny=\(IPAddress.metadataRanges.joined(separator: " "))\n"
     }
 
     package static func name(of namespace: Substring) -> String { child(of: all, namespace) }

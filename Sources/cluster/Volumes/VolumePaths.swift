@@ -14,6 +14,11 @@ extension VolumeName {
         isStateDirectory ? root : root + "/containers/storage/volumes"
     }
 
+    /// What has all of a machine's `copiesFolder`s.
+    package static let copiesFolders = [true, false].map {
+        VolumeName(name: "", isStateDirectory: $0).home(below: "/var/lib") + "/.martlet-copies"
+    }
+
     /// The folder of the copies that no unit runs on.
     package func copiesFolder(below root: String = "/var/lib") -> String {
         "\(home(below: root))/.martlet-copies/\(fileName)"

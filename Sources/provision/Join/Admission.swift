@@ -1,5 +1,5 @@
 internal import Base
-internal import TLS
+package import TLS
 package import Wire
 
 /// A JOIN request whose form and credentials are in order.
@@ -35,6 +35,7 @@ package struct Admission: Equatable, Sendable {
     }
 
     package let machine: String
+    package let labels: [MachineLabel]
     private let wanted: Identity
     private let source: String?
     private let hasToken: Bool
@@ -43,14 +44,25 @@ package struct Admission: Equatable, Sendable {
     private let isProven: Bool
 
     /// `token` is this member's own, and `record` what the store has under the ID of the request's.
+    /// `issuer` has the CA's key.
     package init(
         _ request: JoinRequest, from caller: Caller, token: JoinToken, record: TokenRecord? = nil,
-        trust: MachineTrust? = nil, now: Int64 = 0
+        trust: MachineTrust? = nil, issuer: Issuer? = nil, now: Int64 = 0
     ) throws(JoinFailure) {
         hasToken = !request.token.isEmpty
-        let isRetired = hasToken ? try Admission.check(request.token, token, record, trust) : false
+        let signed = JoinToken(request.token).flatMap { shown in
+            let isOurs = ([token.caHash] + (trust?.fingerprints ?? [])).contains(shown.caHash)
+            return isOurs && shown.end != nil ? shown : nil
+        }
+        let isRetired =
+            hasToken && signed == nil
+            ? try Admission.check(request.token, token, record, trust) : false
         if let fault = Join.fault(inName: request.machine) { throw .refused(fault) }
         machine = request.machine
+        labels = request.labels.prefix(Limits.labels).map {
+            let name = $0.prefix { $0 != "=" }
+            return MachineLabel(name: String(name), value: String($0.dropFirst(name.count + 1)))
+        }
         source = Join.unicastAddress(caller.address)
         wanted = try Admission.identity(request)
         isProven =
@@ -61,9 +73,17 @@ package struct Admission: Equatable, Sendable {
                 "this machine was removed from the cluster. To join again, run 'martlet machine reset --local' on it"
             )
         }
-        // A machine that has followed a rotation still has the token that it came with.
-        lapse = Admission.lapse(
-            record?.state(at: now) ?? "valid", isRetired: isRetired && !isProven)
+        let state = record?.state(at: now) ?? (now >= signed?.end ?? .max ? "expired" : "valid")
+        if isProven, state != "revoked" {
+            // It has the token that it came with, and a recovered store may have forgotten it.
+            lapse = nil
+        } else if let signed, issuer.map({ signed.isSigned(by: $0, for: request.machine) }) != true
+        {
+            lapse =
+                "the token is for another machine, is damaged, or is from before the CA was rotated"
+        } else {
+            lapse = Admission.lapse(state, isRetired: isRetired && !isProven)
+        }
         switch wanted.role {
         case .member where !(isProven && hasToken):
             throw .refused("a member needs the token, and a certificate signed with the CA's key")
@@ -72,6 +92,11 @@ package struct Admission: Equatable, Sendable {
         case .member, .worker: break
         }
     }
+
+    package var isMember: Bool { wanted.role == .member }
+
+    /// A renewal gets none, nor does whoever only knows a machine's public key.
+    package var takesCloudConfig: Bool { hasToken && (lapse == nil || isProven) }
 
     private static let retirement =
         "the token is from before the CA was rotated; use the current cloud-config"
@@ -131,13 +156,11 @@ package struct Admission: Equatable, Sendable {
     package func decide(existing: [UInt8]?, in cluster: Cluster) throws(JoinFailure) -> Identity {
         let known = existing.flatMap(Identity.init(decoding:))
         let isPromotion = wanted.role == .member && known?.publicKey == wanted.publicKey
+        if let lapse, known?.publicKey != wanted.publicKey { throw .refused(lapse) }
         guard existing == nil || known?.role == wanted.role || isPromotion else { throw nameTaken }
         // A machine whose certificate has run out shows its old token, and gets a certificate that
         // only the holder of its key can use.
-        if let lapse {
-            guard let known, known.publicKey == wanted.publicKey else { throw .refused(lapse) }
-            if !isProven { return known }
-        }
+        if lapse != nil, !isProven, let known { return known }
         // Whoever has the CA's key could make any certificate; the store refuses a second member.
         guard wanted.role == .worker else { return wanted }
         // DNS does not tell upper case from lower.

@@ -1,7 +1,10 @@
 internal import Base
 package import TLS
 
-/// `martlet1.HASH.SECRET`: the SHA-256 of the CA certificate, and a secret, both hexadecimal.
+/// `martlet1.HASH.SECRET`: the SHA-256 of the CA certificate, and a secret.
+///
+/// The secret is random, and the store has its digest. Or it is `END-SCOPE-SIGNATURE`, made with the
+/// CA's key, so that it works before there is a store: SCOPE is `one` machine or `any`.
 package struct JoinToken: Equatable, Sendable {
     package let caHash: String
     private let secret: String
@@ -15,13 +18,40 @@ package struct JoinToken: Equatable, Sendable {
         secret = Hex.text(Secret.random(count: JoinToken.secretBytes))
     }
 
-    /// The token of the cloud-configs after a rotation. It follows from the CA's key, so that an interrupted
-    /// rotation arrives at the same one.
+    /// The token of the folder's cloud-configs. It follows from the CA, so that an interrupted rotation
+    /// arrives at the same one.
     package init(of issuer: Issuer) {
-        let digest = Secret.digest(Array("martlet join token\n".utf8) + issuer.key.pem)
+        let made = issuer.certificate.notBefore + Join.clockSkew
+        self.init(signedBy: issuer, for: nil, until: made + Limits.folderTokenLife)
+    }
+
+    /// For one machine, which has an hour to join.
+    package init(for machine: String, signedBy issuer: Issuer, at now: Int64) {
+        self.init(signedBy: issuer, for: machine, until: now + Limits.machineTokenLife)
+    }
+
+    private init(signedBy issuer: Issuer, for machine: String?, until end: Int64) {
+        let claim = "martlet join token\n\(end)\n\(machine ?? "")\n"
+        let signature = Secret.digest(Array(claim.utf8) + issuer.key.pem)
         self.init(
             caHash: issuer.certificate.fingerprint,
-            secret: String(digest.prefix(2 * JoinToken.secretBytes)))
+            secret:
+                "\(end)-\(machine == nil ? "any" : "one")-\(signature.prefix(2 * JoinToken.secretBytes))"
+        )
+    }
+
+    /// In seconds since 1970. Nil unless it is signed.
+    package var end: Int64? {
+        let parts = secret.split(separator: "-")
+        return parts.count == 3 ? Int64(parts[0]) : nil
+    }
+
+    package var isForOneMachine: Bool { end != nil && secret.contains("-one-") }
+
+    func isSigned(by issuer: Issuer, for machine: String) -> Bool {
+        guard let end else { return false }
+        let own = JoinToken(signedBy: issuer, for: isForOneMachine ? machine : nil, until: end)
+        return Secret.areEqual(Array(own.secret.utf8), Array(secret.utf8))
     }
 
     private init(caHash: String, secret: String) { (self.caHash, self.secret) = (caHash, secret) }

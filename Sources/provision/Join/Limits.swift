@@ -1,6 +1,10 @@
 package import Base
 
 package enum Limits {
+    /// Of a machine that joins.
+    static let labels = 64
+    /// The seconds for which the token of a folder admits workers, and that of one machine admits it.
+    static let (folderTokenLife, machineTokenLife): (Int64, Int64) = (86_400, 3_600)
     /// Members in the list of a cloud-config.
     package static let members = 9
     /// Bytes of a machine's name: 'member:NAME' must fit a certificate's common name.

@@ -11,9 +11,6 @@ package struct StoreOption: Equatable, Sendable {
         "unix-user", "socket-group",
     ]
 
-    /// What a new cluster gets. It leaves a daily incremental backup one day to spare.
-    package static let defaultCompaction = StoreOption(key: "auto-compaction-age", value: "48h")
-
     /// As the store's config file has it.
     var line: String { "\(key) = \(quoted(value))" }
 

@@ -19,7 +19,8 @@ package struct TokenRecord: Equatable, Sendable {
     private static let version: Int64 = 1
 
     package init(_ token: JoinToken, note: String, created: Int64, expires: Int64? = nil) {
-        (digest, self.note, self.created, self.expires) = (token.digest, note, created, expires)
+        (digest, self.note, self.created) = (token.digest, note, created)
+        self.expires = expires ?? token.end
     }
 
     package init?(decoding bytes: [UInt8]) {

@@ -30,6 +30,12 @@ extension Provisioner {
             let attempt = try beginAttempt()
             try finishReset()
             try loadState()
+            // A cloud's user data would bring the keys back.
+            if isRetired {
+                try erase()
+                notify(.ready(outcome))
+                return (state.source, outcome)
+            }
             try adoptStoredText()
             let requests = try follow(BootSequence(attempt, bootFacts), notify)
             lock.release()

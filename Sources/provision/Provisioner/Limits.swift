@@ -2,6 +2,8 @@ package import Base
 
 /// The limits of provisioning.
 package enum Limits {
+    /// For each step of the erasure of a machine that retires.
+    static let erasure = Instant.Span.seconds(240)
     /// How long `martlet provision apply` waits for unit jobs by default.
     package static let jobs = Instant.Span.seconds(120)
     /// How long a daemon may take to become healthy after a trial has restarted it, and how often it is asked.

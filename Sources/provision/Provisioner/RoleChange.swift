@@ -29,16 +29,6 @@ extension Provisioner {
         }
     }
 
-    /// Stops the cluster's daemons and units, also for later boots. Nothing is deleted.
-    package func retire() -> Outcome {
-        changeRole("retire") { () throws(Diagnostic) in
-            try tree.write(
-                Plan.Entry(
-                    path: RemovedMachine.marker, content: .file(RemovedMachine.retired, mode: 0o644)
-                ))
-        }
-    }
-
     private func changeRole(_ what: String, _ write: () throws(Diagnostic) -> Void) -> Outcome {
         do throws(Diagnostic) {
             try checkPrivileges()

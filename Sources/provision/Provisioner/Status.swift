@@ -41,8 +41,13 @@ extension Provisioner {
 
     /// The start of the SHA-256 of the cloud-config in force. It is not stored, so that only those who
     /// may read the text can compute it on this machine.
-    private var digest: String? {
-        (try? records.text(.applied)).map { String(Secret.digest($0).prefix(Limits.digestDigits)) }
+    package var digest: String? {
+        (try? records.text(.applied)).map(Provisioner.digest)
+    }
+
+    /// What tells cloud-configs apart in the machines' statuses.
+    package static func digest(of text: [UInt8]) -> String {
+        String(Secret.digest(text).prefix(Limits.digestDigits))
     }
 
     /// Nil when no cloud-config was ever applied.

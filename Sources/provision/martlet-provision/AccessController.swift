@@ -127,6 +127,7 @@ final class AccessController {
 
     /// Lets `martlet cluster token` list and revoke it.
     private func registerToken() -> Action {
+        guard !token.isForOneMachine else { return { $0(nil) } }
         var record = TokenRecord(token, note: "from the cloud-config", created: MachineFiles.now)
         record.isFromConfig = true
         record.generation =

@@ -140,6 +140,7 @@ final class JoinServer {
         let check = { [token, trust] (record: TokenRecord?) throws(JoinFailure) -> Admission in
             try Admission(
                 request, from: caller, token: token, record: record, trust: try trust.trust(),
+                issuer: try MachineFiles.issuer(),
                 now: MachineFiles.now)
         }
         guard let registrar else {

@@ -222,7 +222,13 @@ final class JoinService: Service {
             members.join(
                 member, addresses: addresses, withToken: withToken, isCertified: isCertified
             ) { [self] outcome in
-                complete(done) { () throws(JoinFailure) in try accept(outcome.get()) }
+                do throws(JoinFailure) {
+                    let response = try outcome.get()
+                    try accept(response)
+                    try adopt(response.cloudConfig, done)
+                } catch {
+                    done(error)
+                }
             }
         case .requestPromotion(let member, let addresses):
             do throws(JoinFailure) {
@@ -297,6 +303,13 @@ final class JoinService: Service {
             try MachineFiles.remove(Paths.behindNAT)
         }
         try install(certificate)
+    }
+
+    /// The scheduler does not start before the join has ended, and so takes no unit without this.
+    private func adopt(_ cloudConfig: [UInt8], _ done: @escaping Completion) throws(JoinFailure) {
+        guard !cloudConfig.isEmpty, machine?.cluster == nil else { return done(nil) }
+        try MachineFiles.write(cloudConfig, to: AdoptCommand.file, mode: 0o600)
+        units.adoptCloudConfig(done)
     }
 
     private func install(_ certificate: Certificate) throws(JoinFailure) {

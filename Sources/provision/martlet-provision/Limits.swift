@@ -1,6 +1,9 @@
 import Base
 
 enum Limits {
+    /// The size of the cluster's cloud-config, and how long a new machine waits for its unit jobs.
+    static let adoptedConfig = 2 << 20
+    static let adoptedJobs = Instant.Span.seconds(30)
     /// For an answer to JOIN_STATUS, and to JOIN, from the end of the handshake.
     static let probe = Instant.Span.seconds(5)
     static let admission = Instant.Span.seconds(20)

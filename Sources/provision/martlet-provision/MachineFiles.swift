@@ -25,6 +25,18 @@ enum MachineFiles {
 
     static func storeConfig(of machine: String) -> String { "\(storeConfigs)/\(machine).conf" }
 
+    /// Those that the scheduler's settings give the machine, each as NAME=VALUE.
+    static var labels: [String] {
+        let lines = ((try? text("/etc/martlet/scheduler.conf")) ?? "").split(separator: "\n")
+        return lines.compactMap { line in
+            let halves = line.split(separator: "=", maxSplits: 1)
+            guard halves.count == 2, halves[0].split(separator: " ") == ["label"] else {
+                return nil
+            }
+            return String(halves[1].trimmingPrefix(while: \.isWhitespace).filter { $0 != "\"" })
+        }
+    }
+
     static func storeData(of machine: String) -> String { "/var/lib/martlet/store/\(machine)" }
 
     /// Seconds since 1970.

@@ -1,8 +1,10 @@
 import Base
 import Client
+import ClusterModel
 import Daemon
 import EventLoop
 import Join
+import Plans
 import TLS
 import Wire
 
@@ -90,7 +92,9 @@ final class Registrar {
                     endpoints: members.flatMap(\.clientAddresses))
                 let old = try admission.replaced(
                     among: members, existing: record?.value, isOnline: isOnline)
-                let removal = old.map { [remove($0, for: admission.machine)] } ?? []
+                let removal =
+                    old.map { [remove($0, for: admission.machine, machineID: identity.machineID)] }
+                    ?? []
                 inOrder(removal + actions(admission.machine, identity, replacing: record), done)
             } catch {
                 if let conflict = admission.conflict(error, among: members) {
@@ -99,7 +103,32 @@ final class Registrar {
                 done(error)
             }
         }
-        inOrder([list] + reads + [register]) { done($0.map { .failure($0) } ?? .success(response)) }
+        let config = cloudConfig(for: admission) { response.cloudConfig = $0 }
+        inOrder([list] + reads + [register, config]) {
+            done($0.map { .failure($0) } ?? .success(response))
+        }
+    }
+
+    /// Reads the cluster's cloud-config for a machine that has not run its scheduler yet.
+    private func cloudConfig(for admission: Admission, use: @escaping ([UInt8]) -> Void) -> Action {
+        var (configs, mark) = ([ClusterConfig](), MachineMark?.none)
+        let reads = [
+            read(SystemKeys.clusterConfigs) {
+                configs = ClusterConfigs(stored: $0?.value)?.configs ?? []
+            },
+            read(SystemKeys.machineMarks + admission.machine.utf8) {
+                mark = MachineMark(stored: $0?.value)
+            },
+        ]
+        let text: Action = { [self] done in
+            let labels = MachineRecord(labels: admission.labels).labels(marked: mark)
+            guard
+                let config = configs.wanted(
+                    by: admission.machine, labels: labels, isMember: admission.isMember)
+            else { return done(nil) }
+            read(ClusterConfig.textKey(config.textID)) { use($0?.value ?? []) }(done)
+        }
+        return { admission.takesCloudConfig ? inOrder(reads + [text], $0) : $0(nil) }
     }
 
     /// The caller has proven nothing, so it cannot make this member write often.
@@ -118,12 +147,17 @@ final class Registrar {
         }
     }
 
-    private func remove(_ member: MemberInfo, for machine: String) -> Action {
+    /// Unless the member is this machine before its reset, its disk still has the CA's key.
+    private func remove(_ member: MemberInfo, for machine: String, machineID: String) -> Action {
         log.notice(
             "removing the member '\(member.name)', which the new machine '\(machine)' replaces")
-        return storeCall(tolerating: .memberNotFound) { [client] in
+        let removal = storeCall(tolerating: .memberNotFound) { [client] in
             client.removeMember(MemberRemoveRequest(id: member.id), $0, then: $1)
         }
+        guard access.identities?[member.name]?.machineID != machineID else { return removal }
+        let exposure = PutRequest(key: SystemKeys.exposedKeys + member.name.utf8)
+        let record = storeCall { [client] in client.put(exposure, $0, then: $1) }
+        return { inOrder([record, removal], $0) }
     }
 
     private func cluster(

@@ -38,7 +38,8 @@ struct Options {
             copiesVolumes: !flags.user, keepsMounts: !flags.user,
             architecture: ImageLoad.architecture, takesContainerCalls: !flags.user,
             takesServiceCalls: true, confinesUnits: true, takesSecretVariables: true,
-            logsRequests: true, rollsOutConfinement: true, dividesWrites: true)
+            logsRequests: true, rollsOutConfinement: true, dividesWrites: true,
+            takesSecretFiles: true)
         fleetSocket = flags.fleetSocket
         fleetGroup = flags.fleetGroup
         owner = flags.user ? .user : .machine

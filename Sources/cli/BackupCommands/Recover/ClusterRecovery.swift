@@ -70,6 +70,7 @@ package struct ClusterRecovery {
             case .done(let members, let missing):
                 let finish = RecoverRequest(action: .recoverFinish, recovery: plan.record)
                 if (try? client.send(finish, to: plan.machine.address)) != nil {
+                    if let dir, backup != nil { try KeptRevocations(in: dir).apply(session) }
                     report(members, missing, session)
                     return try restoreData(members, session)
                 }

@@ -1,6 +1,7 @@
 package import ArgumentParser
 internal import Base
 internal import Client
+internal import ClusterQueries
 package import CommandBase
 internal import Wire
 
@@ -128,6 +129,7 @@ package struct UserAddVerb: Verb {
         let answer: UserResponse = try session.call("add user '\(name)'") {
             $0.addUser(request, session.retryPolicy, then: $1)
         }
+        KeptRevocations.forget(user: name, session)
         session.print(Rendering.json(answer), or: "user '\(name)' added")
     }
 }

@@ -5,6 +5,7 @@ internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
 internal import Join
+internal import Plans
 internal import Wire
 
 package struct RoleNoun: ParsableCommand {
@@ -58,6 +59,7 @@ package struct RoleAddVerb: Verb {
 
     package func perform(_ session: CommandContext) throws(CommandError) {
         if let fault = machine.flatMap(Join.fault(inName:)) { throw .usage(fault) }
+        try confine(unitsOf, session)
         var answer: RoleResponse = try session.call("add role '\(name)'") {
             $0.addRole(RoleAddRequest(name: name), session.retryPolicy, then: $1)
         }
@@ -70,19 +72,26 @@ package struct RoleAddVerb: Verb {
         }
         answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
-        warnOfRoot(name, with: unitsOf, session)
+
     }
 }
 
-/// Says so if the role has just got the units of a namespace that is not confined.
-private func warnOfRoot(_ role: String, with namespace: String?, _ session: CommandContext) {
-    guard let namespace, (try? ProjectConfinement(of: namespace, session).read()) == nil else {
-        return
+/// Whoever may write the units of a namespace that is not confined is root on the machines.
+private func confine(_ namespace: String?, _ session: CommandContext) throws(CommandError) {
+    guard let namespace, case let confinement = ProjectConfinement(of: namespace, session),
+        try confinement.settled() == nil
+    else { return }
+    guard
+        try session.storedUnits(ofAllNamespaces: true).keys.allSatisfy({
+            !$0.hasPrefix(namespace + ":")
+        })
+    else {
+        throw .failed(
+            "'\(namespace.printable)' has units and is not confined, so the role would be root on the "
+                + "machines. Run 'martlet compose confine \(namespace.printable)' first")
     }
-    session.note(
-        "warning: role '\(role)' is root on the machines: its units can run as root on a "
-            + "member, and read every secret there. To prevent that, run "
-            + "'martlet compose confine \(namespace)'")
+    let record = try confinement.change(ConfinementRequest(), isAgreed: true)
+    session.terminal.printError(record.text(of: namespace))
 }
 
 extension CommandContext {
@@ -202,9 +211,9 @@ package struct RoleGrantVerb: Verb {
         guard unitsOf == nil || (try? permissionOptions.permissions()) == nil else {
             throw .usage("--units-of cannot be combined with another permission")
         }
+        try confine(unitsOf, session)
         let answer = try session.grant(permissions, to: name)
         session.print(Rendering.json(answer), or: Rendering.plainText(answer))
-        warnOfRoot(name, with: unitsOf, session)
         if permissionOptions.machineAccess == "shell" {
             session.note("warning: role '\(name)' is root on the machines, and sees all units")
         }

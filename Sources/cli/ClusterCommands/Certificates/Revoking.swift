@@ -1,9 +1,11 @@
 internal import Base
 internal import Client
+internal import ClusterModel
 internal import ClusterQueries
 internal import CommandBase
 internal import EventLoop
 internal import Join
+internal import Records
 internal import TLS
 internal import Wire
 
@@ -27,7 +29,7 @@ struct Revoking {
                 ofUser: name, notBefore: now - Validity.backward, in: try trust.authorities(),
                 at: now)
         else { return }
-        try publish(revocation, "revoke the certificates of '\(name)'")
+        try publish(revocation, "revoke the certificates of '\(name)'", user: name)
         // Certificates count in whole seconds, and one that is issued after this command must work.
         while Validity.now == now { _ = session.loop.run(for: .milliseconds(50)) { false } }
     }
@@ -54,7 +56,14 @@ struct Revoking {
         }
     }
 
-    private func publish(_ revocation: Revocation, _ what: String) throws(CommandError) {
-        _ = try session.commit(what, [try trust.write(revocation)])
+    private func publish(_ revocation: Revocation, _ what: String, user: String? = nil)
+        throws(CommandError)
+    {
+        let ends = user.map { [SystemKeys.credentialEnds + $0.utf8] } ?? []
+        let writes =
+            [try trust.write(revocation)]
+            + ends.map { GuardedWrite(key: $0, operation: .delete($0)) }
+        _ = try session.commit(what, writes)
+        KeptRevocations.keep(writes, user: user, session)
     }
 }

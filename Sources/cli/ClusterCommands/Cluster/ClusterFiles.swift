@@ -21,8 +21,7 @@ package struct ClusterFiles {
     package let token: JoinToken
     /// The containers' range; nil for the default.
     package var range: String?
-    /// Networks separate containers from the start.
-    package var isolates = false
+
     /// Where the operator reaches the members, if not at their addresses in the cluster.
     package var outsideHosts: [String]?
     private let issuer: Issuer
@@ -35,17 +34,17 @@ package struct ClusterFiles {
         self.members = members
         self.hasFirewall = hasFirewall
         self.sshKeys = sshKeys
-        let compacts = storeOptions.contains { $0.key.hasPrefix("auto-compaction-") }
-        self.storeOptions = storeOptions + (compacts ? [] : [.defaultCompaction])
+        self.storeOptions = storeOptions
         let validity = Issuer.Validity(
             from: now - Join.clockSkew, to: now + Int64(Limits.authorityDays) * Validity.day)
         issuer = Issuer.makeCA(named: "Martlet", validity)
         root = issuer.issue(.client(Join.root), validity)
-        token = JoinToken(caHash: issuer.certificate.fingerprint)
+        token = JoinToken(of: issuer)
     }
 
     private var all: [File] {
         [
+            File(name: ".gitignore", bytes: Array("*\n".utf8), isSecret: false),
             File(name: "pki/ca.key", bytes: issuer.key.pem, isSecret: true),
             File(name: "member.yaml", bytes: cloudConfig(.member), isSecret: true),
             File(name: "worker.yaml", bytes: cloudConfig(.worker), isSecret: true),
@@ -85,8 +84,7 @@ package struct ClusterFiles {
         lines += ["  cluster:", "    role: \(role.rawValue)", "    members:"]
         lines += members.map { "      - \(quoted($0.description))" }
         lines.append("    token: \(token.text)")
-        if role == .member {
-            if isolates { lines.append("    isolate: true") }
+        if role == .member, !storeOptions.isEmpty {
             lines.append("    store-options:")
             lines += storeOptions.map { "      \($0.key): \(quoted($0.value))" }
         }

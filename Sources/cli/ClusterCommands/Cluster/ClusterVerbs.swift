@@ -30,8 +30,11 @@ package struct ClusterInitVerb: Verb {
                 """)
     }
 
-    @Argument(help: "The output directory. It is created if it does not exist.")
-    package var dir = OperatorFolder.standardName
+    @Argument(
+        help: ArgumentHelp(
+            "Where to keep the cluster's keys. Default: ~/martlet-cluster, or ~/martlet-cluster-CONTEXT.",
+            valueName: "dir"))
+    package var folder: String?
 
     @Option(
         help: ArgumentHelp(
@@ -53,9 +56,6 @@ package struct ClusterInitVerb: Verb {
     @Flag(help: "Leave the machines' firewall off, so that every port is open to the outside.")
     package var noFirewall = false
 
-    @Flag(help: "Let networks separate containers from the start; see 'martlet isolation'.")
-    package var isolate = false
-
     @Flag(help: "Do not install the credentials as ~/.config/martlet/config.")
     package var noInstall = false
 
@@ -63,14 +63,13 @@ package struct ClusterInitVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        var files = try prepare()
-        files.isolates = isolate
+        let files = try prepare()
         if let error = session.daemonParsers.errors(in: files.storeOptions).first {
             throw .usage(error.message)
         }
-        let context = try UserContext(session)
+        let (context, dir) = (try UserContext(session), try OperatorFolder.place(folder, session))
         try files.write(into: dir)
-        let installed = noInstall ? nil : context.path.flatMap { install(as: $0, session) }
+        let installed = noInstall ? nil : context.path.flatMap { install(dir, as: $0, session) }
         if files.members.count.isMultiple(of: 2) {
             session.note(
                 "\(files.members.count) members tolerate no more failures than "
@@ -83,11 +82,11 @@ package struct ClusterInitVerb: Verb {
                 ("config", .string("\(dir)/config")),
                 ("installed", installed.map { .string($0) } ?? .null),
                 ("ca_sha256", .string(files.token.caHash)),
-            ]), or: nextSteps(files, installed: installed))
+            ]), or: nextSteps(files, in: dir, installed: installed))
     }
 
     private func prepare() throws(CommandError) -> ClusterFiles {
-        guard !dir.isEmpty else { throw .usage("the directory name is empty") }
+
         guard !member.isEmpty else {
             throw .usage("specify each member with --member [NAME=]ADDRESS")
         }
@@ -122,7 +121,7 @@ package struct ClusterInitVerb: Verb {
     }
 
     /// The path of the installed config; nil if it was not installed.
-    private func install(as path: String, _ session: CommandContext) -> String? {
+    private func install(_ dir: String, as path: String, _ session: CommandContext) -> String? {
         guard !Descriptor.exists(path) else {
             session.note("'\(path)' already exists and was not changed")
             return nil
@@ -136,7 +135,7 @@ package struct ClusterInitVerb: Verb {
         }
     }
 
-    private func nextSteps(_ files: ClusterFiles, installed: String?) -> String {
+    private func nextSteps(_ files: ClusterFiles, in dir: String, installed: String?) -> String {
         let addresses = files.members.map(\.address).joined(separator: ", ")
         let config = installed == nil ? " --config \(dir)/config" : ""
         let lines = [
@@ -149,7 +148,7 @@ package struct ClusterInitVerb: Verb {
             "Next:",
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",
-            "  3. Boot any number of workers with \(dir)/worker.yaml.",
+            "  3. Boot any number of workers with \(dir)/worker.yaml. Its token lasts a day.",
             "On a Debian host with the package, run 'martlet provision apply FILE' instead of booting.",
         ]
         return lines.compactMap { $0 }.joined(separator: "\n")
@@ -189,13 +188,12 @@ package struct ClusterForgetVerb: Verb {
             throw .failed("'\(name)' is a member. Try 'martlet store member remove \(name)'")
         }
         try session.confirm(yes, "forget the worker '\(name)'")
-        let request = TxnRequest(
-            success: [.delete(key)]
-                + (try TrustQueries(session).revocationWrites(of: name, record)).compactMap(
-                    \.operation))
+        let revocation = try TrustQueries(session).revocationWrites(of: name, record)
+        let request = TxnRequest(success: [.delete(key)] + revocation.compactMap(\.operation))
         let _: TxnResponse = try session.call("forget '\(name)'") {
             $0.transact(request, session.retryPolicy, then: $1)
         }
+        KeptRevocations.keep(revocation, session)
         session.print(
             Rendering.object([("forgotten", .string(name))]), or: "forgot the worker '\(name)'")
     }

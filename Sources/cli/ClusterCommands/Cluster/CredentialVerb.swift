@@ -1,20 +1,19 @@
 package import ArgumentParser
 internal import Base
+internal import Client
 internal import ClusterQueries
 package import CommandBase
 internal import EventLoop
 internal import Join
 internal import TLS
+internal import Wire
 
 package struct ClusterCredentialVerb: Verb {
     package static let examples = [
         Example(
             "Make a credential that can deploy only 'shop'",
             "martlet cluster credential --project shop"),
-        Example("Pack your own credentials", "martlet cluster credential"),
-        Example(
-            "Pack those of the user 'ci'",
-            "martlet cluster credential --cert pki/client-ci.crt --key pki/client-ci.key"),
+        Example("Make one for the user 'ci'", "martlet cluster credential --name ci"),
     ]
     package static var configuration: CommandConfiguration {
         entry(
@@ -24,15 +23,18 @@ package struct ClusterCredentialVerb: Verb {
                 it, 'martlet' needs no file. Keep it secret. Print it again when the CA has been \
                 rotated, or when all members that it lists have been replaced.
 
-                Without --project, the certificate is the one in use. With it, the project is \
-                confined as by 'martlet compose confine', and the certificate is a new one for a \
-                user who may manage only that project. 'martlet user delete' revokes it.
+                The certificate is a new one, which ends; 'martlet health' warns of that. With \
+                --project, the project is confined as by 'martlet compose confine', and the user may \
+                manage only that project. 'martlet user delete' revokes it.
                 """)
     }
 
     @Option(help: ArgumentHelp("Make a credential for this project alone.", valueName: "name"))
     package var project: String?
-    @Option(help: ArgumentHelp("Its user. Default: deploy-PROJECT.", valueName: "user"))
+    @Option(
+        help: ArgumentHelp(
+            "Its user, who must exist unless --project is given. Default: deploy-PROJECT.",
+            valueName: "user"))
     package var name: String?
     @Option(help: ArgumentHelp("Its validity. Default: 90.", valueName: "count"))
     package var days: Int?
@@ -46,17 +48,15 @@ package struct ClusterCredentialVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        guard project != nil || name == nil && days == nil && dir == nil else {
-            throw .usage("--name, --days and --dir need --project")
+        guard let user = name ?? project.map({ "deploy-\($0)" }) else {
+            throw .usage("say whose credential it is: --project NAME, or --name USER")
         }
-        guard let files = try session.tlsFiles(),
-            var key = try session.keyring()?.context.certifiedKey
-        else {
-            throw .failed(
-                "there is no certificate to pack. Use --config, or --ca, --cert and --key")
+        if let days { try check(days: days) }
+        guard let authorities = try session.tlsFiles()?.authorities() else {
+            throw .failed("a credential needs a cluster with a CA. Use --config")
         }
-        let authorities = try files.authorities()
-        if let project { key = try issue(for: project, among: authorities, session) }
+        let key = try issue(for: user, from: try authority(among: authorities, session), session)
+        try record(key.certificate, of: user, session)
         let credential = PackedCredential(
             store: try session.hosts().map(\.description).joined(separator: ","),
             ca: authorities.flatMap(\.pem), certificate: key.chain.flatMap(\.pem), key: key.key.pem)
@@ -64,17 +64,36 @@ package struct ClusterCredentialVerb: Verb {
             Rendering.object([("credential", .string(credential.text))]), or: credential.text)
     }
 
-    private func issue(for project: String, among trusted: [Certificate], _ session: CommandContext)
+    private func issue(for user: String, from authority: CADirectory, _ session: CommandContext)
         throws(CommandError) -> CertifiedKey
     {
-        if let days { try check(days: days) }
-        let user = name ?? "deploy-\(project)"
-        let key = try DeployerCredential(project: project, user: user, session: session)
-            .issue(from: try authority(among: trusted, session), days: days, isAgreed: yes)
+        if let project {
+            return try DeployerCredential(project: project, user: user, session: session)
+                .issue(from: authority, days: days, isAgreed: yes)
+        }
+        guard !user.contains(":") else {
+            throw .usage("invalid --name '\(user.printable)': it is a machine's")
+        }
+        let _: UserResponse = try session.call("look up the user '\(user.printable)'") {
+            $0.user(UserGetRequest(name: user), session.retryPolicy, then: $1)
+        }
+        return try authority.sign(
+            .client(user), days: days, orElse: DeployerCredential.defaultDays, from: Validity.now)
+    }
+
+    private func record(_ certificate: Certificate, of user: String, _ session: CommandContext)
+        throws(CommandError)
+    {
+        let end = PutRequest(
+            key: SystemKeys.credentialEnds + user.utf8, value: Array("\(certificate.notAfter)".utf8)
+        )
+        let _: PutResponse = try session.call("record the credential") {
+            $0.put(end, session.retryPolicy, then: $1)
+        }
+        let command = user == Join.root ? "cluster rotate-ca" : "user delete \(user)"
         session.note(
-            "this credential is valid until \(Day.text(key.certificate.notAfter)). To revoke it: "
-                + "martlet user delete \(user)")
-        return key
+            "this credential is valid until \(Day.text(certificate.notAfter)). To revoke it: "
+                + "martlet \(command)")
     }
 
     /// The folder of another cluster would give a certificate that nothing accepts.

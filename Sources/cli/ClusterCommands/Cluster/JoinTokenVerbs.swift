@@ -153,11 +153,11 @@ package struct JoinTokenRevokeVerb: Verb {
             record.isRevoked = true
         }
         let put = Operation(operation: .put(PutRequest(key: key, value: record.encoded)))
-        guard
-            try session.commit(
-                "revoke the token",
-                [GuardedWrite(key: key, revision: stored.modRevision, operation: put)])
-        else { throw .failed("the token was changed at the same time; try again") }
+        let writes = [GuardedWrite(key: key, revision: stored.modRevision, operation: put)]
+        guard try session.commit("revoke the token", writes) else {
+            throw .failed("the token was changed at the same time; try again")
+        }
+        KeptRevocations.keep(writes, session)
         let json = record.json(at: Validity.now)
         session.print(
             json,

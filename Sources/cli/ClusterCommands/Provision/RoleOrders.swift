@@ -53,6 +53,7 @@ package struct RoleOrders {
     ) throws(CommandError) {
         var request = ChangeRequest(id: "", action: action)
         request.source = "martlet machine \(session.verbName)"
+        request.jobSeconds = Limits.roleChangeSeconds
         let report = try channel.send(request, text: text, to: machine)
         guard report?.state != .done else { return }
         let reason = report?.outcome["messages"]?.items?.last?["message"]?.text

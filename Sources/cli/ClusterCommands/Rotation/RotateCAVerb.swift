@@ -24,7 +24,8 @@ package struct RotateCAVerb: Verb {
             more: """
                 All machines trust a new CA beside the old one, get new certificates, and then drop the \
                 old CA. The directory and the installed ~/.config/martlet/config get the new credentials. \
-                The old cloud-configs, join tokens and certificates stop working.
+                The old cloud-configs, join tokens and certificates stop working, and the secrets and \
+                later backups get new keys.
 
                 It uses the config file in the directory. If it is interrupted, the cluster keeps \
                 working; run it again to continue.
@@ -72,6 +73,7 @@ package struct RotateCAVerb: Verb {
                 "warning: '\(file)' does not have the new credentials. Put the files of '\(folder.pki)' into its "
                     + "'ca-cert' and 'ca-key', and set 'token' from 'martlet cluster token create'")
         }
+        if authorities.phase == .done { try rotateSecretsKey(run.session) }
         let users = try outdatedUsers(run.session, folder, authorities.newest)
         session.print(
             Rendering.object([
@@ -80,6 +82,17 @@ package struct RotateCAVerb: Verb {
                 ("ca_sha256", .string(authorities.newest.fingerprint)),
                 ("users", .array(users.map { .string($0) })),
             ]), or: summary(authorities, folder, users))
+    }
+
+    /// Earlier backups have it sealed for the old CA.
+    private func rotateSecretsKey(_ session: CommandContext) throws(CommandError) {
+        do throws(CommandError) {
+            _ = try SecretsKeyRun(session).rotate()
+        } catch {
+            throw .failed(
+                "the CA is replaced, but not the key of the secrets: \(error.message). Finish with "
+                    + "'martlet secret rotate-key'")
+        }
     }
 
     /// Only the folder's credentials are replaced in time, so no others are used.
@@ -122,10 +135,10 @@ package struct RotateCAVerb: Verb {
         let state =
             authorities.phase == .done
             ? [
-                "Replaced the CA. The new one is valid until \(end).",
+                "Replaced the CA, and the keys of the secrets and of new backups. The CA is valid until \(end).",
                 "\(folder.path) has the new credentials and cloud-configs. Replace your copies of them.",
                 "Keep \(folder.pki)/previous for as long as you keep earlier backups.",
-                "If the old key has leaked, set a new backup target: it opens all volumes in this one.",
+
             ]
             : ["All machines trust both CAs. To finish, run this command without --prepare."]
         let needs = [

@@ -146,7 +146,11 @@ final class RotationRun {
         let (authority, key) = Authority.make(
             generation: generation, after: try folder.issuer(), validity)
         try folder.save(next: key)
-        let request = authorities.introducing(authority).transaction(replacing: revisions.record)
+        var request = authorities.introducing(authority).transaction(replacing: revisions.record)
+        // No former member gets the new key, and until the end `health` warns of the rotation itself.
+        let exposed = DeleteRangeRequest(
+            key: SystemKeys.exposedKeys, rangeEnd: SystemKeys.end(of: SystemKeys.exposedKeys))
+        request.success.append(Operation(operation: .deleteRange(exposed)))
         // A repetition fails the comparison, and the next observation shows whose CA is there.
         let policy = CallPolicy(timeout: Limits.rotationOutage, rounds: nil, mayRepeat: true)
         let _: TxnResponse = try session.call("introduce the new CA") {

@@ -59,7 +59,8 @@ package struct ClusterCreateVerb: Verb {
     private static let spreadOptions = ["election-ms=1000", "heartbeat-ms=100"]
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let (path, config) = try places(session)
+        guard let config = try UserContext(session).path else { throw .usage("HOME is not set") }
+        let path = try OperatorFolder.place(dir, session)
         _ = try options(adding: [], session)
         let known = try KnownMachines(in: path)
         var folder = try existingFolder(at: path, known)
@@ -110,20 +111,6 @@ package struct ClusterCreateVerb: Verb {
         } catch {
             return (nil, "Debian's updates are not installed: \(error.message).")
         }
-    }
-
-    /// The folder is not made in the present directory, where a build or a commit could pick up its keys.
-    private func places(_ session: CommandContext) throws(CommandError) -> (
-        folder: String, config: String
-    ) {
-        let context = try UserContext(session)
-        guard let home = session.variable("HOME"), let config = context.path, dir != "" else {
-            throw .usage("HOME is not set, or --dir is empty")
-        }
-        return (
-            dir ?? "\(home)/\(OperatorFolder.standardName)\(context.name.map { "-\($0)" } ?? "")",
-            config
-        )
     }
 
     /// Before its keys are written, the folder has only the record of the machines.
@@ -194,7 +181,7 @@ package struct ClusterCreateVerb: Verb {
         (files.range, files.outsideHosts) = (
             founding.layout?.range?.description, founding.machines.outsideHosts
         )
-        files.isolates = true
+
         files.removeRemains(in: path)
         try files.write(into: path)
         return try OperatorFolder(path)

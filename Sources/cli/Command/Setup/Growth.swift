@@ -48,7 +48,7 @@ final class Growth {
             health.view, members: try session.members().members, leaving: old?.machine)
         var layout: Layout?
         if !fresh.isEmpty {
-            try checkToken(membership.members.compactMap(ClusterMember.init))
+            try checkCloudConfigs(membership.members.compactMap(ClusterMember.init))
             layout = try makeLayout(
                 fresh, health, without: old?.isDead == true ? old?.machine : nil)
         }
@@ -58,6 +58,13 @@ final class Growth {
         machines += new
         let run = InstallationRun(fresh, as: new, survey, authorities: folder.authorities, session)
         try run.confirm(isAgreed, more: changes.promotions.map { "make '\($0)' a member" } + more)
+        run.onToken = { [session] (token, machine) throws(CommandError) in
+            // Members of the last release know a token only by its record.
+            let record = TokenRecord(token, note: "for \(machine.name)", created: Validity.now)
+            let _: TxnResponse = try session.call("create a token") {
+                $0.transact(record.creation, session.retryPolicy, then: $1)
+            }
+        }
         self.run = fresh.isEmpty ? nil : run
     }
 
@@ -110,21 +117,15 @@ final class Growth {
     }
 
     /// The members would refuse the machine only after its disk is erased.
-    private func checkToken(_ members: [ClusterMember]) throws(CommandError) {
+    private func checkCloudConfigs(_ members: [ClusterMember]) throws(CommandError) {
         for role in [MachineRole.member, .worker] {
             let file = "'\(folder.path)/\(role.rawValue).yaml'"
             let listed = try members.isEmpty ? listedMembers() : members
             let reading = Validation.read(try folder.cloudConfig(of: role, listing: listed))
-            guard let token = reading.config?.cluster.flatMap({ JoinToken($0.token) }) else {
+            guard reading.config?.cluster.flatMap({ JoinToken($0.token) }) != nil else {
                 throw .failed(
                     "\(file) is invalid; see 'martlet provision validate'. Nothing was changed")
             }
-            let record = try session.readKey(TokenRecord.key(of: token.id), "read the join token")
-            let state = record.flatMap { TokenRecord(decoding: $0.value) }?.state(at: Validity.now)
-            guard let state, state != "valid" else { continue }
-            throw .failed(
-                "the token in \(file) is \(state). Put in one from 'martlet cluster token create'. Nothing was changed"
-            )
         }
     }
 }

@@ -18,6 +18,8 @@ final class InstallationRun {
     private var events: [(host: Int, event: Installation.Event)] = []
     private var shown: [String]
     private var folder: OperatorFolder?
+    /// It is told each token before its machine gets it.
+    var onToken: (JoinToken, PlannedMachine) throws(CommandError) -> Void = { _, _ in }
 
     init(
         _ hosts: [CheckedHost], as machines: [PlannedMachine], _ survey: HostSurvey,
@@ -142,9 +144,11 @@ final class InstallationRun {
         if folder == nil { folder = try commit() }
         installation.authorities = folder!.authorities
         let (report, machine) = (hosts[index].report, machines[index])
+        let (own, token) = try folder!.cloudConfig(of: machine, listing: members)
+        try onToken(token, machine)
         let parts =
             (report.cloudConfig.map { [$0] } ?? []) + [
-                try folder!.cloudConfig(of: machine.role, listing: members),
+                own,
                 Array("#cloud-config\nhostname: \(JSON.string(machine.hostName).line)\n".utf8),
             ]
         do throws(Diagnostic) {

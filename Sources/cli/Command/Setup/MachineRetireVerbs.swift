@@ -47,7 +47,7 @@ package struct MachineRetireVerb: Verb {
         }
         try ClusterWait(cluster).settle([], earlier: earlier, done: "'\(name)' has left")
         ClusterWait(cluster).mentionErrors()
-        let advice = try RetirementRun.advice(on: name, cluster)
+        let advice = try RetirementRun.advice(on: name, isErased: run?.isErased == true, cluster)
         session.print(
             Rendering.object([("retired", .string(name))]),
             or: advice.joined(separator: "\n"))
@@ -107,7 +107,7 @@ package struct MachineReplaceVerb: Verb {
             upTo: health.store.members.count, earlier: earlier)
         try ClusterWait(cluster).settle([], earlier: earlier, done: "'\(name)' has left")
         ClusterWait(cluster).mentionErrors()
-        let advice = try RetirementRun.advice(on: name, cluster)
+        let advice = try RetirementRun.advice(on: name, isErased: run?.isErased == true, cluster)
         session.print(
             Rendering.object([("machines", growth.machines.json), ("retired", .string(name))]),
             or: (growth.machines.arrivals + advice + growth.machines.dnsRecords)

@@ -15,6 +15,8 @@ internal import Wire
 /// Performs the steps of a `Retirement`.
 struct RetirementRun {
     private(set) var retirement: Retirement
+    /// The machine has reported that it has erased its keys.
+    private(set) var isErased = false
     private let folder: OperatorFolder?
     private let session: CommandContext
     private let view: ClusterView
@@ -84,7 +86,7 @@ struct RetirementRun {
     }
 
     /// Returns what the step has to wait for; nil if it is done.
-    private func perform(_ step: Retirement.Step) throws(CommandError) -> String? {
+    private mutating func perform(_ step: Retirement.Step) throws(CommandError) -> String? {
         switch step {
         case .drain: return try drain()
         case .promoteCopy(let volume):
@@ -101,7 +103,7 @@ struct RetirementRun {
             session.note("removing '\(machine)' from the store's members")
             try session.remove(member, with: folder)
         case .stop:
-            let isTold = try RoleOrders(session).retire(machine) { () throws(CommandError) in
+            let isTold = try RoleOrders(session).retire(machine) { [self] () throws(CommandError) in
                 try nextStep() == .stop
             }
             if !isTold { return "another command that is changing machines" }
@@ -110,7 +112,14 @@ struct RetirementRun {
             if let folder { try MemberFollowing(session, folder).follow() }
             try remember { [machine] in $0.retired = ($0.retired + [machine]).withoutRepeats }
             let view = try session.clusterSnapshot(of: nil, with: [.volumes])
-            guard try session.deleteRecords(of: machine, view, onlyIfOffline: true) else {
+            let report = try session.readKey(ChangeReport.key(of: machine), "read its last report")
+            let changes = report.flatMap { ChangeReport(decoding: $0.value) }?.outcome["changes"]?
+                .items
+            isErased = changes?.contains(.string(RemovedMachine.erasure)) == true
+            guard
+                try session.deleteRecords(
+                    of: machine, view, onlyIfOffline: true, leavesKeys: !isErased)
+            else {
                 throw .failed(
                     "cannot remove '\(machine)': it is online again. Run the same command again")
             }
@@ -124,7 +133,7 @@ struct RetirementRun {
     }
 
     /// Returns the reboot that has interrupted it, if any.
-    private func drain() throws(CommandError) -> String? {
+    private mutating func drain() throws(CommandError) -> String? {
         do throws(CommandError) {
             try run(MachineDrainVerb.self, ["--move-volumes", "--", machine])
             return nil
@@ -168,13 +177,16 @@ struct RetirementRun {
     }
 
     /// What is left for the operator.
-    static func advice(on machine: String, _ session: CommandContext) throws(CommandError)
+    static func advice(on machine: String, isErased: Bool, _ session: CommandContext)
+        throws(CommandError)
         -> [String]
     {
         let members = try session.members().members.count
         return [
             "'\(machine)' has left the cluster. Take its address out of your DNS records.",
-            "Erase its disk before you give it up: it has your applications' data, and may have the cluster's keys.",
+            isErased
+                ? "It has erased the cluster's keys, its store and the volumes that have moved."
+                : "Erase its disk before you give it up: it may have your applications' data and secrets.",
         ]
             + (members.isMultiple(of: 2)
                 ? [

@@ -53,7 +53,7 @@ package struct MachineRemoveVerb: Verb {
         if let member, !isServing { try session.remove(member) }
         guard
             try session.deleteRecords(
-                of: machine, view, onlyIfOffline: true, keepsIdentity: isServing)
+                of: machine, view, onlyIfOffline: true, keepsIdentity: isServing, leavesKeys: true)
         else { throw online }
         if isServing {
             session.note(

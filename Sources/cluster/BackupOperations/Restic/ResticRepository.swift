@@ -1,6 +1,7 @@
 internal import Backups
 internal import Base
 internal import EventLoop
+internal import ObjectStorage
 
 /// One cluster's restic repository. Each snapshot has one tar archive, and its backup's name as a tag.
 final class ResticRepository {
@@ -11,13 +12,30 @@ final class ResticRepository {
 
     private let settings: ResticSettings
     private let password: String
-    private let earlierPasswords: [String]
+    /// What follows the series in its name.
+    private let suffix: String
     private let loop: Loop
     private var isOpen = false
 
-    init(_ settings: ResticSettings, password: String, earlier: [String], on loop: Loop) {
-        (self.settings, self.password, self.loop) = (settings, password, loop)
-        earlierPasswords = earlier.filter { $0 != password }
+    init(
+        _ location: StorageLocation, series: String, suffix: String, password: String, on loop: Loop
+    )
+        throws
+    {
+        settings = try ResticSettings(location, series: series + suffix)
+        self.suffix = suffix
+        self.password = password
+        self.loop = loop
+    }
+
+    /// A CA of whose time there is no backup in this target has none.
+    func exists() throws -> Bool {
+        do {
+            try run(["cat", "config", "--no-lock"])
+            return true
+        } catch let failure as ResticFailure where failure.cause == .noRepository {
+            return false
+        }
     }
 
     @discardableResult
@@ -34,27 +52,13 @@ final class ResticRepository {
             // restic refuses this if any key or snapshot is there.
             try run(["init"])
         } catch let failure as ResticFailure where failure.cause == .wrongPassword {
-            try addPassword()
+            throw BackupFailure(
+                "the password of this cluster does not open its restic repository. Add it with "
+                    + "'restic key add', or set another target")
         } catch let failure as ResticFailure where failure.cause == .notDeleted {
             // The lock of a dead backup holds up only the pruning, which reports it.
         }
         isOpen = true
-    }
-
-    private func addPassword() throws {
-        for earlier in earlierPasswords {
-            do {
-                _ = try ResticProcess(["unlock"], settings, password: earlier, on: loop).finish()
-            } catch let failure as ResticFailure where failure.cause == .wrongPassword {
-                continue
-            }
-            _ = try ResticProcess(["key", "add"], settings, password: earlier, on: loop)
-                .finish(after: password + "\n")
-            return
-        }
-        throw BackupFailure(
-            "no password of this cluster opens its restic repository. Add the present one with "
-                + "'restic key add', or set another target")
     }
 
     /// `fill` passes the content of each file to its argument, and no bytes at the end of each.
@@ -74,7 +78,8 @@ final class ResticRepository {
             }
             if bytes.isEmpty {
                 let snapshot = try process.map { try finish($0, size: size) } ?? ""
-                archives.append(.init(snapshot: snapshot, file: file, size: size))
+                archives.append(
+                    .init(snapshot: snapshot, file: file, size: size, repository: suffix))
                 (process, size) = (nil, 0)
             } else {
                 if process == nil { process = try begin(file, name) }

@@ -40,8 +40,10 @@ struct RepositoryUpkeep {
         let share = CheckedShare(part: state.part, parts: state.parts)
             .next(hasFailed: again, bytes: sizes.values.reduce(0, &+))
         (state.part, state.parts) = (share.part, share.parts)
-        try place.repository.check(share)
-        let snapshots = Dictionary(grouping: try place.repository.snapshots(), by: \.backup)
+        let repositories = try place.allRepositories()
+        for repository in repositories { try repository.check(share) }
+        let snapshots = Dictionary(
+            grouping: try repositories.flatMap { try $0.snapshots() }, by: \.backup)
         for index in indexes {
             let isWhole = index.archives.allSatisfy { archive in
                 snapshots[index.name, default: []].contains { $0.id.hasPrefix(archive.snapshot) }
@@ -125,9 +127,11 @@ struct RepositoryUpkeep {
         guard !names.isEmpty else { return }
         // Where nothing can be deleted, restic's exclusive lock would stay and block all backups.
         try place.vault.checkDeletion()
-        let unlisted = try place.repository.snapshots().filter {
-            deleted.contains($0.backup) || schedule.forgets($0.backup, listed: names)
+        for repository in try place.allRepositories() {
+            let unlisted = try repository.snapshots().filter {
+                deleted.contains($0.backup) || schedule.forgets($0.backup, listed: names)
+            }
+            try repository.prune(forgetting: unlisted)
         }
-        try place.repository.prune(forgetting: unlisted)
     }
 }

@@ -186,13 +186,22 @@ package struct VolumeBackupRun {
 struct OpenTarget {
     let vault: DataVault
     let repository: ResticRepository
+    /// Those of earlier CAs.
+    private let earlier: [ResticRepository]
 
     init(_ target: BackupTarget, series: String, _ key: CAKey, _ session: any BackupSession) throws
     {
         vault = try DataVault(target.location, [key], session)
         try vault.keys.store(key, session)
-        repository = ResticRepository(
-            try ResticSettings(target.location, series: series), password: key.resticPassword,
-            earlier: vault.keys.storedPasswords, on: session.loop)
+        let all = try vault.keys.repositories(upTo: key).map {
+            try ResticRepository(
+                target.location, series: series, suffix: $0.suffix, password: $0.password,
+                on: session.loop)
+        }
+        (repository, earlier) = (all[all.count - 1], all.dropLast())
+    }
+
+    func allRepositories() throws -> [ResticRepository] {
+        try earlier.filter { try $0.exists() } + [repository]
     }
 }

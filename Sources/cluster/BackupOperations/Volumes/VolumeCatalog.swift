@@ -78,7 +78,8 @@ package final class VolumeCatalog {
         let archive = index.archives[place]
         guard archive.size > 0 else { return { [] } }
         let dump = ResticDump(
-            location: vault.location, series: index.name.series, password: password,
+            location: vault.location, series: index.name.series + archive.repository,
+            password: password,
             snapshot: archive.snapshot, file: archive.file)
         let here = { [session] in try dump.start(on: session.loop) }
         let onMember = { [session] in try session.dumpOnMember(dump.encoded) }

@@ -47,6 +47,11 @@ package struct CloudConfigText: Equatable, Sendable {
             && (!has("ca-key") || hasPEM(ca.key.pem) && hasPEM(ca.certificate.pem))
     }
 
+    /// Puts the token in the place of any that names the same CA.
+    package mutating func setToken(_ token: JoinToken, of ca: Certificate) {
+        replaceTokens(of: Authority(ca), with: token)
+    }
+
     private mutating func replaceTokens(of authority: Authority, with token: JoinToken) {
         let prefix = Array(token.pinned(to: authority.fingerprint).withoutSecret.utf8)
         for range in bytes.ranges(of: prefix).reversed() {
