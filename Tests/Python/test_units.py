@@ -266,6 +266,7 @@ def owners_are_kept_apart(house):
     house.martlet("store", "user", "grant-role", "root", "root")
     for tenant in ("shop", "mail"):
         house.martlet("role", "add", tenant, "--units-of", tenant)
+        house.martlet("compose", "confine", tenant, "--off", "--yes")
         house.martlet("user", "add", f"{tenant}-dev:pw")
         house.martlet("store", "user", "grant-role", f"{tenant}-dev", tenant)
     house.martlet("store", "auth", "enable")

@@ -76,11 +76,9 @@ def test_differences():
 
 def setup():
     push_images()
-    martlet("isolation", "on", "--yes")
 
 
 def cleanup():
-    martlet("isolation", "off")
     for name in MartletRun.nodes:
         node(name, "rm", "-rf", OUT, "/run/cdi", "/var/host")
 

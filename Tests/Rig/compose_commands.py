@@ -246,6 +246,7 @@ def test_a_run_ends_once_whatever_happens():
 @slow
 def test_a_role_for_one_project_has_the_commands():
     martlet("store", "role", "add", "daily", "--units-of", "team")
+    martlet("compose", "confine", "team", "--off", "--yes")
     martlet("store", "user", "add", "daily:opensesame")
     martlet("store", "user", "grant-role", "daily", "daily")
     folder, user = project("team"), ("--user", "daily:opensesame")

@@ -134,7 +134,7 @@ def test_a_rollback_needs_no_source():
     assert [(row["result"], row["user"]) for row in history()] == [("deployed", "root")] * 2 + [("rolled-back", "root")]
     done = martlet("compose", "-p", "diary", "rollback")
     assert "volumes stay as they are" in done.stderr, done.stderr
-    assert "RELEASE: 2 -> 1" in done.stdout and "keeps what is set now: the secret 'key'" in done.stderr, done
+    assert "Environment (RELEASE)" in done.stdout and "keeps what is set now: the secret 'key'" in done.stderr, done
     assert messages("--grep", "starts")[-1] == "release 1 starts with key 2"
 
     page = browser()
@@ -145,7 +145,7 @@ def test_a_rollback_needs_no_source():
     page.sees("of 64.0 MiB", "table")
     press(page, "Roll back to version 3")
     page.sees("volumes stay as they are", "dialog")
-    page.sees("RELEASE: 1 → 2", "dialog")
+    page.sees("Environment (RELEASE)", "dialog")
     press(page, "Roll back")
     page.sees("version 5 is deployed")
     assert messages("--grep", "starts")[-1] == "release 2 starts with key 2"

@@ -23,14 +23,6 @@ ExecStop=sleep 20
 """
 
 
-def setup():
-    martlet("isolation", "on", "--yes")
-
-
-def cleanup():
-    martlet("isolation", "off")
-
-
 def compose(*words):
     return ("compose", "-f", FOLDER / "site" / "compose.json", *words)
 
@@ -153,4 +145,4 @@ def test_commands_outlast_a_rotation_of_the_ca():
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), setup, cluster=TWO_WITH_REGISTRY, cleanup=cleanup)
+    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY)

@@ -24,6 +24,7 @@ def inside(script):
 
 def setup():
     martlet("role", "add", "blog", "--units-of", "blog")
+    martlet("compose", "confine", "blog", "--off", "--yes")
     martlet("user", "add", "blog:opensesame")
     martlet("user", "grant-role", "blog", "blog")
     for name in ("blog", "store"):

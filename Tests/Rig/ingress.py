@@ -92,6 +92,7 @@ def test_another_namespace_or_a_host_port_is_refused():
 @needs(test_a_local_name_is_served_without_an_order)
 def test_a_limited_role_sees_its_projects_domain_and_cannot_take_another():
     martlet("store", "role", "add", "lab", "--units-of", "lab")
+    martlet("compose", "confine", "lab", "--off", "--yes")
     martlet("store", "user", "add", "lab:opensesame")
     martlet("store", "user", "grant-role", "lab", "lab")
 

@@ -15,13 +15,13 @@ from ingress_sites import FILES, SERVER, unit
 from network_checks import await_health
 from releases import FOLDER, martlet, query, sh
 
-N1, N2, FLOATING, CLIENT = "10.99.0.1", "10.99.0.2", "10.99.0.100", "203.0.113.7"
+N1, N2, FLOATING, CLIENT = "10.99.0.1", "10.99.0.2", "10.99.0.100", "172.20.113.7"
 DOMAINS = """edge.test
 Domain=www.edge.test redirect=edge.test
 Domain=edge.test/old redirect=other.test/new
 Domain=edge.test/api strip-prefix=yes hsts=yes compress=yes
 Domain=edge.test/admin password=staff
-Domain=lan.test allow=10.99.0.1,203.0.113.0/24
+Domain=lan.test allow=10.99.0.1,172.20.113.0/24
 Domain=slow.test rate-limit=3/h
 Domain=sticky.test sticky=yes
 Domain=h2.test protocol=h2c
@@ -231,6 +231,7 @@ def test_only_a_trusted_proxy_names_the_client():
     proxied = f"PROXY TCP4 {CLIENT} 192.0.2.1 5000 8080\r\nGET /headers HTTP/1.0\r\nHost: edge.test\r\n\r\n"
     trust(f"{acme.BRIDGE}, 198.51.100.0/24")
     assert seen(*forwarded) == seen(*forwarded, url="front.martlet.dev/headers") == [CLIENT, "https"]
+    assert status("edge.test/", "-H", "X-Forwarded-For: 203.0.113.7") == "403", "a local name is public"
     assert seen() == [acme.BRIDGE, "http"]
     assert seen("--haproxy-protocol", scheme="https") == [acme.BRIDGE, "https"]
     assert f"x-forwarded-for: {CLIENT}%0D%0Ax-forwarded-proto: http%0D" in speak(N2, 80, proxied)

@@ -34,6 +34,7 @@ def setup():
     for name in ("n1", "n2"):
         write(name, "/opt/requests.cfg", SERVER)
     martlet("role", "add", "reader", "--units-of", "news")
+    martlet("compose", "confine", "news", "--off", "--yes")
     martlet("user", "add", "reader:opensesame")
     martlet("user", "grant-role", "reader", "reader")
     text = ingress_sites.unit("", "till.test", "[X-Martlet]\nCount=1", command="haproxy -db -f /opt/requests.cfg")

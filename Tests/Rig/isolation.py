@@ -4,9 +4,9 @@ import json
 import subprocess
 
 from clusters import TWO_WITH_REGISTRY
-from container_images import PROBE, REGISTRY
+from container_images import PROBE, REGISTRY, save
 from image_nodes import main, needs, node, rig, slow, until
-from network_checks import DAEMON, await_health, failed_step, from_outside, scan
+from network_checks import DAEMON, await_health, failed_step, from_outside, scan, server
 from nodes import throughout
 from releases import FOLDER, command, martlet, query, sh
 
@@ -83,9 +83,10 @@ def over_ipv6():
 
 
 def test_turning_it_on_first_lists_what_it_cuts():
+    martlet("isolation", "off")
     for project in PROJECTS:
         write(project)
-        assert "networks do not separate services" in compose(project, "up").stderr
+        compose(project, "up")
     ways = ways_into_the_shop() | machine_ports() | over_ipv6()
     until("all is open", lambda: reached("blog:web", ways) == ways)
     assert reached("shop:web", ["db:8080", "admin:8080"]) and reached("shop:admin", [REGISTRY])
@@ -185,7 +186,7 @@ def test_the_clusters_apis_are_for_those_that_ask_and_a_start_waits_for_its_rule
     write("blog", cluster_apis=True)
     sh("n1", f"systemctl stop {DAEMON}")
     assert reached("blog:web", ["db.shop:8080", "gate:8080"]) == {"gate:8080"}
-    assert "do not separate" not in compose("blog", "up", "--no-block").stderr
+    compose("blog", "up", "--no-block")
     until("the container waits", lambda: "true" in sh("n1", "cat /run/martlet-containers/by-address/* | grep apis"))
     throughout("it does not start", lambda: sh("n1", "systemctl show -P ActiveState blog:web@1") == "activating", 2)
     sh("n1", f"systemctl start {DAEMON}")
@@ -232,9 +233,28 @@ def test_a_reboot_without_the_store_cuts_nothing_and_opens_nothing():
 def test_turning_it_off_opens_all_again():
     martlet("isolation", "off")
     assert reached("shop:gate", ["db:8080", "10.99.0.1:22"]) == {"db:8080", "10.99.0.1:22"}
+
+
+@needs(test_turning_it_off_opens_all_again)
+def test_a_cluster_that_never_chose_isolates_only_the_projects_that_this_release_has_deployed():
+    def reached_by_a_plain_unit():
+        probes = "for to in 'db.shop 8080' '10.99.0.2 22'; do nc -w 2 $to -e true && echo $to; done; true"
+        return node("n1", "podman", "exec", "plain", "sh", "-c", probes).stdout.splitlines()
+
+    martlet("unit", "start", server("plain", "plain", "n1"))
+    assert reached_by_a_plain_unit() == ["db.shop 8080", "10.99.0.2 22"]
+    martlet("store", "txn", "--file", save("forget.txn", '\ndelete "\\x00network/plan/isolation-off"\n'))
+    until("both are isolated", lambda: query("isolation")["projects"] == ["blog", "shop"])
+    until("the shop is closed", lambda: reached_by_a_plain_unit() == ["10.99.0.2 22"], 20)
+    assert reached("blog:web", ["db.shop:8080", "gate:8080"]) == {"gate:8080"}
+    assert reached("shop:gate", ["db:8080", "web:8080", "10.99.0.1:22"]) == {"web:8080"}
+
+
+def cleanup():
     for project in PROJECTS:
         compose(project, "down", "--yes")
+    martlet("isolation", "on", "--yes")
 
 
 if __name__ == "__main__":
-    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY)
+    main(__doc__, globals(), cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

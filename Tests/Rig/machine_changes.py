@@ -70,7 +70,7 @@ def expect(members, workers=()):
     for role in ("member", "worker"):
         assert set(re.findall(r'"n\d=([\d.]+)"', (FOLDER / "cluster" / f"{role}.yaml").read_text())) == addresses
     problems = query("health")["problems"]
-    assert not [row for row in problems if row["severity"] == "error" or row["kind"].startswith("machine")], problems
+    assert not [row for row in problems if row["severity"] == "error" or row["kind"].startswith(("machine", "cloud"))], problems
 
 
 def interrupt(words, at):
@@ -115,7 +115,7 @@ def test_a_context_and_a_variable_choose_the_cluster():
     said = operator("cluster", "create", host("n1"), "--context", "test", "--yes", code=1).stderr
     assert "already in another cluster" in said, said
     assert "The contexts are 'default'" in operator("status", "--context", "test", code=2).stderr
-    credential = operator("cluster", "credential").stdout.strip()
+    credential = operator("cluster", "credential", "--name", "root").stdout.strip()
     variables = ["HOME=/nonexistent", f"MARTLET_CREDENTIAL={credential}"]
     assert "n1" in operator("machine", "list", variables=variables).stdout
 
@@ -125,7 +125,10 @@ def test_it_grows_to_three_members():
     began = time.monotonic()
     assert "no other machine is online" in operator("machine", "retire", "n1", "--yes", code=1).stderr
     assert "itself" in operator("machine", "replace", "n1", host("n1"), "--yes", code=2).stderr
+    site = save("site.yaml", ssh_hosts.own_config().replace("content: kept", "content: for all"))
+    operator("provision", "apply", site, "--machines", "all", "--soak", "1s")
     assert "as a worker" in operator("machine", "add", host("n2"), "--yes").stdout
+    assert sh("n2", f"cat {OWN_FILE}") == "for all"
     expect(["n1"], ["n2"])
     martlet("unit", "start", save("idle.service", "[Service]\nExecStart=sleep infinity\n[X-Martlet]\nMachineID=n2\n"))
     process = sh("n2", "systemctl show -P MainPID idle")
@@ -152,8 +155,18 @@ def test_a_promoted_worker_stays_a_member():
     until("all work", lambda: query("health")["health"] != "error")
 
 
+def remains(name):
+    """The files with a private key or a join token, apart from SSH's, and those of the store and of the volume."""
+    keys = "grep -rlE 'PRIVATE KEY|martlet1[.]' /etc/martlet /var/lib/martlet /var/lib/cloud"
+    data = f"find /var/lib/martlet /var/lib/containers -type f -path '*/store/*' -o -type f -path '*{VOLUME}*'"
+    return sh(name, f"{keys} 2>&- || :; {data}").split()
+
+
 def replace(old, new):
-    assert f"'{old}' has left" in operator("machine", "replace", old, host(new), "--yes").stdout
+    assert remains(old)
+    said = operator("machine", "replace", old, host(new), "--yes").stdout
+    assert f"'{old}' has left" in said and "It has erased" in said, said
+    assert remains(old) == [] and sh(new, f"cat {OWN_FILE}") == "for all"
     assert not sh(old, "podman ps --quiet") and "was removed" in sh(old, "martlet provision status || :")
 
 

@@ -94,6 +94,7 @@ MachineID=n2
 
 
 def setup():
+    martlet("isolation", "off")
     database = server("db", "production", "n2", "Meta.Route=127.1.0.2:8080")
     martlet("unit", "start", "--no-block", database, server("app", "app", "n1", "[X-Martlet]\nPublic=80"))
     martlet("unit", "start", "--namespace=staging", server("db", "staging", "n2"))

@@ -103,6 +103,7 @@ def test_a_namespaces_role_pushes_only_its_own_images():
     user, (path, _) = ("--user", "team:opensesame"), archive("shop:1", "team")
     assert "role grant ROLE --units-of" in martlet("image", "push", path, *user, code=1).stderr
     martlet("store", "role", "grant", "team", "--units-of", "team")
+    martlet("compose", "confine", "team", "--off", "--yes")
     for scope in ((), ("--namespace", "other")):
         assert "permission denied" in martlet("image", "push", path, *user, *scope, code=1).stderr
     own = (*user, "--namespace", "team")

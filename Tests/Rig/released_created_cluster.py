@@ -145,7 +145,8 @@ def test_a_write_to_a_relative_mount_becomes_a_volume():
     assert "blog.motd" not in martlet("volume", "list").stdout
 
 
-def test_the_same_files_change_nothing_and_what_has_ended_stays_so():
+def test_the_same_files_become_secrets_once_and_what_has_ended_stays_so():
+    assert "update  File (/motd /site)" in blog.compose("up").stdout
     assert "nothing to change" in blog.compose("up").stdout
     assert sh("n1", f"cat {VOLUMES}/blog_runs/_data/log") == "run"
 

@@ -177,6 +177,7 @@ def test_staging_cannot_read_productions_data():
 def test_ci_deploys_with_a_limited_credential():
     PASSWORD.write_text("opensesame\n")
     martlet("role", "add", "lab", "--units-of", "lab")
+    martlet("compose", "confine", "lab", "--off", "--yes")
     martlet("user", "add", "ci", "--new-password-file", PASSWORD)
     martlet("user", "grant-role", "ci", "lab")
     up("--user", "ci", "--password-file", PASSWORD, RELEASE=3)
