@@ -1,3 +1,4 @@
+import ArgumentParser
 import EventLoop
 import Foundation
 import Testing
@@ -52,20 +53,23 @@ import Testing
         #expect(
             initialize() == 0
                 && initialize(["--context", "test", "--member", "10.0.0.2"], in: "second") == 0)
-        let hosts = { (more: [String]) in
-            stage.run(["status", "--timeout", "1ms"] + more, atHost: false)
-            return ["10.0.0.1:", "10.0.0.2:"].filter(stage.err.contains)
+        let store = { (more: [String]) in
+            try ClientConfig.find(GlobalOptions.parse(more), stage.environment)?.store
         }
-        #expect(hosts([]) == ["10.0.0.1:"] && hosts(["--context", "test"]) == ["10.0.0.2:"])
+        #expect(
+            try store([]) == "10.0.0.1:2390"
+                && store(["--context", "test"]) == "10.0.0.1:2390,10.0.0.2:2390")
         stage.environment["MARTLET_CONTEXT"] = "test"
-        #expect(hosts([]) == ["10.0.0.2:"] && hosts(["--context", "default"]) == ["10.0.0.1:"])
+        #expect(
+            try store([]) == "10.0.0.1:2390,10.0.0.2:2390"
+                && store(["--context", "default"]) == "10.0.0.1:2390")
         let pki = { (name: String) in Array(try text("\(folder)/pki/\(name)").utf8) }
         let first = try PackedCredential(
             store: "10.0.0.1:2390", ca: pki("ca.crt"), certificate: pki("client-root.crt"),
             key: pki("client-root.key")
         ).text
         stage.environment = ["MARTLET_CREDENTIAL": "\"\(first)\r\n\""]
-        #expect(hosts([]) == ["10.0.0.1:"])
+        #expect(try store([]) == "10.0.0.1:2390")
         stage.environment = [
             "MARTLET_CREDENTIAL": String(first.dropLast(40)), "HOME": stage.folder,
         ]

@@ -39,6 +39,19 @@ private typealias Machine = JoiningMachine
         #expect(machine.hasAccessControl == founds)
     }
 
+    @Test func aSelfFoundedMachineTurnsAccessControlOnAndRestartsNothing() throws {
+        var machine = try Machine(.member, 1, listed: 1)
+        machine.state.isSelfFounded = true
+        (machine.state.store, machine.state.cluster) = (
+            StoreConfig(.founder, address: "10.0.0.1"), ["10.0.0.1"]
+        )
+        machine.attempt()
+        #expect(machine.steps.last == .enableAccessControl && machine.status?.state == .joined)
+        #expect(!machine.steps.contains(.restartStore) && !machine.steps.contains(.startDaemons))
+        machine.attempt()
+        #expect(machine.steps == [])
+    }
+
     @Test(arguments: 1...8) func aCrashAfterAnyStepIsRecovered(_ steps: Int) throws {
         for (role, number) in [(MachineRole.member, 1), (.member, 2), (.worker, 9)] {
             var machine = try Machine(role, number)

@@ -102,8 +102,12 @@ def test_a_machine_without_configuration_is_a_cluster_of_one():
     for port in (4403, 4404, 4405, 4407):
         until(f"port {port} reports health", lambda: is_healthy(SPARE, port))
     until("it takes units", lambda: SPARE in martlet(SPARE, "machine", "list").stdout)
-    stop_daemons(SPARE)
-    node(SPARE, "rm", "-r", "/var/lib/martlet/store/n5")
+    await_joined(SPARE)
+    assert node(SPARE, "martlet", "status", "--host", "10.99.0.5", "--timeout", "1s", check=False).returncode
+    martlet(SPARE, "cluster", "init", "/run/own", "--no-install")
+    assert json.loads(martlet(SPARE, "store", "auth", "status", "--json", "--config", "/run/own/config").stdout)["enabled"]
+    node(SPARE, "curl", "-fsS", "http://127.0.0.1:4001/v2/keys/greeting", "-XPUT", "-d", "value=hello")
+    martlet(SPARE, "machine", "reset", "--local", "--no-reboot", "--yes")
 
 
 def test_hand_made_members_keep_the_socket():
@@ -230,8 +234,8 @@ def test_a_blank_first_member_joins_and_does_not_found():
 def test_a_wrong_token_is_refused_on_both_sides():
     worker = cloud_config("worker")
     provision(SPARE, re.sub(r"(token: martlet1\.\w+\.)\w+", r"\g<1>0123", worker))
-    await_refusal(SPARE, "secret is wrong")
-    await_members_log("refused 'n5' at 10.99.0.5: the token's secret is wrong")
+    await_refusal(SPARE, "is damaged")
+    await_members_log("refused 'n5' at 10.99.0.5: the token is for another machine, is damaged")
     operator("cluster", "init", f"{FOLDER}-other", "--member", "10.99.0.1")
     provision(SPARE, cloud_config("worker", f"{FOLDER}-other"))
     await_refusal(SPARE, "belongs to another cluster")

@@ -90,7 +90,7 @@ def test_a_failed_check_changes_nothing():
     assert "0 units and 1 key" in said and "Connection refused" in said and "nothing was changed" in said, said
     assert "the same machine" in operator("cluster", "create", host("n1"), ADDRESSES["n1"], "--yes", code=1).stderr
     assert "Add --yes" in operator("cluster", "create", host("n1"), code=2).stderr
-    assert not (FOLDER / "martlet-cluster").exists() and not sh("n1", "ls /etc/martlet/provision.conf 2>&- || :")
+    assert not (FOLDER / "martlet-cluster").exists() and sh("n1", "ls /etc/martlet/self-founded")
     node("n2", "martlet", "store", "delete", "precious")
 
 

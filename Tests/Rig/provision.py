@@ -120,8 +120,9 @@ def test_first_boot_applies_everything():
     assert output("martlet", "store", "get", "/client/birch") == "here"
     assert show("idle.service", "UnitFileState") == "enabled"
     assert (show("fstrim.timer", "LoadState"), show("fstrim.timer", "ActiveState")) == ("masked", "inactive")
+    until("it has access control", lambda: (status()["join"] or {}).get("state") == "joined")
     now = status()
-    assert (now["source"], now["result"], now["join"]) == (f"file {USER_DATA}", "applied", None), now
+    assert (now["source"], now["result"]) == (f"file {USER_DATA}", "applied"), now
     assert [(message["line"], message["kind"]) for message in now["messages"]] == [(4, "warning")]
     assert "applied" in output("runuser", "-u", "core", "martlet", "provision", "status")
 

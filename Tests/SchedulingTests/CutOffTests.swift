@@ -18,6 +18,10 @@ import Wire
         harness.send(.store(.leaseLost("expired")))
     }
 
+    private mutating func starts() -> [String] {
+        harness.takeJobs().filter { $0.hasPrefix("start") }
+    }
+
     private mutating func probes(_ answers: Bool...) {
         for isAnswered in answers {
             harness.send(.peersProbed(isAnswered: isAnswered))
@@ -75,8 +79,11 @@ import Wire
         #expect(harness.takeJobs() == [])
         let assignment =
             isAssigned ? Assignment(text: Self.single, target: .running) : Assignment(target: .gone)
-        harness.register([AgentHarness.pair(unit, assignment)])
-        #expect(harness.takeJobs() == (isAssigned ? ["start \(unit)"] : []))
+        harness.reply(.claimMachineID, .granted(lease: 1, ttl: 10))
+        #expect(starts() == [])
+        let current = [AgentHarness.pair(unit, assignment)]
+        harness.send(.store(.update(prefix: AgentHarness.prefix, .snapshot(current))))
+        #expect(starts() == (isAssigned ? ["start \(unit)"] : []))
     }
 
     @Test(arguments: [true, false])
@@ -89,7 +96,7 @@ import Wire
         harness.wait(10)
         probes(isAnswered, isAnswered)
         harness.wait(20)
-        #expect(harness.takeJobs() == (isAnswered ? ["start \(unit)"] : []))
+        #expect(starts() == (isAnswered ? ["start \(unit)"] : []))
     }
 
     @Test(arguments: [("Retry=0", false), ("Retry=1", true)])

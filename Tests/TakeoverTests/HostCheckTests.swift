@@ -20,6 +20,10 @@ import Testing
             (["connection": "198.51.100.1 50000 203.0.113.1 2222"], "on port 2222"),
             (["connection": "100.64.0.1 50000 100.64.0.2 22"], "on a tunnel"),
             (["joined": "", "authority": "other"], "already in another cluster"),
+            (
+                ["joined": "", "authority": "own", "own-machines": "[{},{}]"],
+                "already in another cluster"
+            ),
             (["store": ""], "which does not answer"),
             (
                 ["system": "martlet", "store": "", "own-units": "[{}]", "own-keys": "0"],
@@ -61,6 +65,10 @@ import Testing
     @Test(
         arguments: [
             ["store": "", "own-units": "[]", "own-keys": "0"], ["authority": "other"],
+            [
+                "authority": "own", "joined": "", "own-machines": "[{}]", "own-units": "[]",
+                "own-keys": "0",
+            ],
             ["authority": "other", "joined": "", "removed": ""], ["authority": "ca", "joined": ""],
         ] as [[String: String?]])
     func aMachineOfTheImageNeedsNoKit(changes: [String: String?]) throws {

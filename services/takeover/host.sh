@@ -134,7 +134,9 @@ report_network() {
 
 # A machine that has booted the image without a cluster's cloud-config is a cluster of its own.
 report_own_cluster() {
-    if [ -e /etc/martlet/provision.conf ] || [ ! -e /run/martlet/store.sock ]; then return 0; fi
+    [ -e /run/martlet/store.sock ] || return 0
+    [ -e /etc/martlet/self-founded ] || [ ! -e /etc/martlet/provision.conf ] || return 0
+    fact own-machines "$(martlet machine list --json --host unix:/run/martlet/store.sock --timeout 60s || true)"
     fact own-units "$(martlet unit list --json --host unix:/run/martlet/store.sock --timeout 60s || true)"
     fact own-keys "$(martlet store range --all --count-only --host unix:/run/martlet/store.sock --timeout 60s || true)"
 }

@@ -32,7 +32,8 @@ final class DiscoveryService: Service {
         let feed = CatalogFeed(client, machine: options.host.machine)
         self.feed = feed
         let authenticator = Authenticator(
-            client, anonymous: options.anonymous, machine: options.host.machine
+            client, anonymous: options.anonymous ?? .ofSelfFoundedMachine,
+            machine: options.host.machine
         ) { [loop] who in
             Client(
                 on: loop, client.addresses, software: context.software, keyring: keyring,
@@ -136,5 +137,12 @@ private struct ActivatedSockets {
         if options.dns.usesDefaultAddresses {
             dns = streams.filter(isOfNames) + Activation.datagrams()
         }
+    }
+}
+
+extension AnonymousAccess {
+    /// A machine that has made its own CA has given nobody a password, and programs for CoreOS send none.
+    fileprivate static var ofSelfFoundedMachine: AnonymousAccess? {
+        FileStamp(of: "/etc/martlet/self-founded") == nil ? nil : .readWrite
     }
 }

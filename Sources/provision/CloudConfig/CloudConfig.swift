@@ -106,6 +106,8 @@ package struct CloudConfig: Equatable, Sendable {
         package var name: String?
         package var address: String
 
+        package init(name: String?, address: String) { (self.name, self.address) = (name, address) }
+
         package var description: String { name.map { "\($0)=\(address)" } ?? address }
     }
 
@@ -143,5 +145,15 @@ package struct CloudConfig: Equatable, Sendable {
     package struct PEM: Equatable, Sendable {
         package var bytes: [UInt8]
         package var line: Int
+    }
+}
+
+extension CloudConfig.Cluster {
+    /// A cluster of one, with its CA.
+    package init(of member: CloudConfig.Member, token: String, certificate: [UInt8], key: [UInt8]) {
+        self.init(
+            role: .member, members: [member], token: token,
+            caCertificate: .init(bytes: certificate, line: 0),
+            caKey: .init(bytes: key, line: 0), storeOptions: [], storeOptionLines: [], line: 0)
     }
 }

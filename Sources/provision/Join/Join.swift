@@ -14,7 +14,8 @@
 /// - Only the first listed member bootstraps, and only if a majority of the list responds and none
 ///   has joined or has ever seen a member that has.
 /// - A machine that has a `LastCluster` bootstraps only in a recovery, and a removed one does nothing.
-/// - In a cluster with a CA, the store has no client port before access control is on.
+/// - In a cluster with a CA, the store has no client port before access control is on, unless the
+///   machine has made that CA itself, so that nobody else has a certificate.
 /// - Every attempt starts from the files on disk, and every step can be repeated.
 /// - Nothing that a worker can write gives it a secret that none of its assignments names.
 ///

@@ -138,7 +138,7 @@ package struct Joiner: Equatable, Sendable {
             settings.role == .member && machine.hasPinnedCA && needsCertificate
             ? [.signCertificate(addresses: certificateAddresses)] : []
         guard machine.cluster == nil else {
-            guard machine.hasStartedDaemons else { return run(signing + [.startDaemons]) }
+            guard machine.hasStartedDaemons else { return run(signing + ending) }
             return maintain(after: signing.isEmpty ? [] : signing + afterRenewal)
         }
         guard machine.recovery?.phase != .ready else { return run(signing + founding) }
@@ -146,6 +146,11 @@ package struct Joiner: Equatable, Sendable {
         case .bootstrap, .founder: return run(signing + founding)
         case .joiner, nil: return run(signing, thenProbes: true)
         }
+    }
+
+    /// What is left once cluster.conf exists. The daemons of a self-founded machine began with that file.
+    private var ending: [Step] {
+        machine.isSelfFounded ? [.enableAccessControl] + announcement : [.startDaemons]
     }
 
     /// Why this machine cannot be what the settings say.

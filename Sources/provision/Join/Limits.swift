@@ -48,4 +48,6 @@ package enum Limits {
     package static let permissions = 4_096
     /// Bytes of a key that a worker asks for.
     package static let requestedKey = 1_024
+    /// Of a new cluster's CA, in seconds.
+    static let authorityLifetime: Int64 = 3_650 * 86_400
 }

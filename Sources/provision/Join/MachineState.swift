@@ -31,6 +31,8 @@ package struct MachineState: Equatable, Sendable {
     package var hasSeenWorker = false
     /// This worker was ordered to become a member, and has not finished.
     package var isPromoting = false
+    /// It has made its own CA, and with that all the files of a join.
+    package var isSelfFounded = false
     package var lastCluster: LastCluster?
     /// A member has said that the cluster has revoked this machine's key.
     package var isRemoved = false

@@ -20,6 +20,7 @@ extension Provisioner {
         (facts.platformHostName, facts.platformKeys) = (metadata?.hostName, metadata?.sshKeys)
         (facts.importedKeys, facts.formerUsers) = (importedKeys, inventory.users)
         facts.stores = try stores()
+        facts.isSelfFounded = tree.exists(Paths.selfFounded)
         facts.isImage = tree.exists(Paths.bootFirewall)
         facts.networkSettings = try networkSettings()
         facts.restoredNetworkSettings = restoredNetworkSettings

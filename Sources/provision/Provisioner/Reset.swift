@@ -10,7 +10,7 @@ extension Provisioner {
     private static let resetMarker = Records.directory + "/reset"
     /// What the cloud-config says about the cluster.
     private static let joinFiles = [
-        Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.trust,
+        Paths.joinSettings, Paths.caCertificate, Paths.caKey, Paths.trust, Paths.selfFounded,
         Systemctl.targetLink,
         "/etc/martlet/pki/next.key", "/etc/martlet/pki/ca.crt.denied", ContainerNetwork.configFile,
     ]

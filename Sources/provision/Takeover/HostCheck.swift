@@ -52,7 +52,8 @@ package struct HostCheck {
     private func checkCluster() throws(Refusal) {
         guard facts.has("joined") || facts.has("store"), !facts.has("removed") else { return }
         let advice = "To give that up, run 'martlet machine reset --local --no-reboot' on it"
-        guard !facts.has("joined"), !facts.has("authority") else {
+        let isAlone = report.json("own-machines")?.items.map { $0.count <= 1 }
+        guard isAlone ?? (!facts.has("joined") && !facts.has("authority")) else {
             throw Refusal(
                 "it is already in another cluster. Retire it there with 'martlet machine retire'. "
                     + advice)

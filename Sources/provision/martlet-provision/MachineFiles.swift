@@ -59,6 +59,7 @@ enum MachineFiles {
         state.knownMember = try text(knownMember)
         state.lastCluster = try lastCluster(for: settings.token)
         state.isRemoved = isRemoved
+        state.isSelfFounded = FileStamp(of: Paths.selfFounded) != nil
         state.recovery = try RecoveryFiles.load()
         state.cluster = try storeEndpoints()?.compactMap { Join.host(of: $0.description) }
         state.hasStartedDaemons = try text(status).map(JoinStatus.isJoined) ?? false

@@ -25,6 +25,7 @@ struct MartletProvision: DaemonCommand {
         version: DaemonMain.version,
         subcommands: [
             BootCommand.self, NetworkCommand.self, ChangeCommand.self, AdoptCommand.self,
+            FoundCommand.self,
             RecoverCommand.self,
         ])
 

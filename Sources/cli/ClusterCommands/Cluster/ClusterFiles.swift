@@ -2,7 +2,7 @@ internal import Base
 package import ClusterQueries
 package import CommandBase
 package import Join
-internal import TLS
+package import TLS
 
 /// The files that `martlet cluster init` writes for a new cluster.
 package struct ClusterFiles {
@@ -29,16 +29,15 @@ package struct ClusterFiles {
 
     package init(
         members: [ClusterMember], sshKeys: [String], storeOptions: [StoreOption], hasFirewall: Bool,
-        now: Int64
+        issuer: Issuer
     ) {
         self.members = members
         self.hasFirewall = hasFirewall
         self.sshKeys = sshKeys
         self.storeOptions = storeOptions
-        let validity = Issuer.Validity(
-            from: now - Join.clockSkew, to: now + Int64(Limits.authorityDays) * Validity.day)
-        issuer = Issuer.makeCA(named: "Martlet", validity)
-        root = issuer.issue(.client(Join.root), validity)
+        self.issuer = issuer
+        let ca = issuer.certificate
+        root = issuer.issue(.client(Join.root), .init(from: ca.notBefore, to: ca.notAfter))
         token = JoinToken(of: issuer)
     }
 

@@ -5,9 +5,11 @@ internal import CloudConfig
 internal import ClusterModel
 internal import ClusterQueries
 package import CommandBase
+internal import Daemon
 internal import Join
 internal import Provisioner
 internal import Records
+internal import TLS
 internal import Wire
 
 package struct ClusterInitVerb: Verb {
@@ -27,6 +29,9 @@ package struct ClusterInitVerb: Verb {
                 worker.yaml join it. No file is ever overwritten. If there is no \
                 ~/.config/martlet/config, your credentials are also installed there; with --context, as \
                 that context. 'martlet cluster create' does all this for running machines.
+
+                Without --member, on a machine that has begun a cluster by itself, it writes the \
+                directory of that cluster. Run it there as root.
                 """)
     }
 
@@ -63,7 +68,8 @@ package struct ClusterInitVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        let files = try prepare()
+        let isAdopting = member.isEmpty && Descriptor.exists(Paths.selfFounded)
+        let files = try isAdopting ? adopt() : prepare()
         if let error = session.daemonParsers.errors(in: files.storeOptions).first {
             throw .usage(error.message)
         }
@@ -82,7 +88,7 @@ package struct ClusterInitVerb: Verb {
                 ("config", .string("\(dir)/config")),
                 ("installed", installed.map { .string($0) } ?? .null),
                 ("ca_sha256", .string(files.token.caHash)),
-            ]), or: nextSteps(files, in: dir, installed: installed))
+            ]), or: nextSteps(files, in: dir, installed: installed, isRunning: isAdopting))
     }
 
     private func prepare() throws(CommandError) -> ClusterFiles {
@@ -102,10 +108,34 @@ package struct ClusterInitVerb: Verb {
             return ClusterFiles(
                 members: try ClusterMember.list(member), sshKeys: keys,
                 storeOptions: try StoreOption.list(storeOption), hasFirewall: !noFirewall,
-                now: Validity.now)
+                issuer: .makeClusterCA(at: Validity.now))
         } catch {
             throw .usage(error.description)
         }
+    }
+
+    /// The files of the cluster that this machine has begun by itself.
+    private func adopt() throws(CommandError) -> ClusterFiles {
+        guard sshKey.isEmpty, storeOption.isEmpty, !noFirewall else {
+            throw .usage(
+                "without --member, this writes the directory of this machine's cluster, which has its settings already"
+            )
+        }
+        let hosts = try ClientConfig(path: Paths.clusterSettings).store?.split(separator: ",") ?? []
+        guard hosts.count == 1, let address = Join.host(of: String(hosts[0])) else {
+            throw .failed("this cluster has grown, so its directory has been written already")
+        }
+        let (authorities, key) = (
+            try Certificate.read(path: Paths.caCertificate),
+            try Descriptor.readAll(path: Paths.caKey)
+        )
+        guard let issuer = try? Issuer(among: authorities, key: PrivateKey(pem: key.span)) else {
+            throw .failed("'\(Paths.caKey)' is not the key of '\(Paths.caCertificate)'")
+        }
+        return ClusterFiles(
+            members: [ClusterMember(name: ThisMachine.name, address: address)], sshKeys: [],
+            storeOptions: [],
+            hasFirewall: Descriptor.exists(Paths.bootFirewall), issuer: issuer)
     }
 
     private static func publicKeys(in path: String) throws(CommandError) -> [String] {
@@ -135,7 +165,9 @@ package struct ClusterInitVerb: Verb {
         }
     }
 
-    private func nextSteps(_ files: ClusterFiles, in dir: String, installed: String?) -> String {
+    private func nextSteps(
+        _ files: ClusterFiles, in dir: String, installed: String?, isRunning: Bool
+    ) -> String {
         let addresses = files.members.map(\.address).joined(separator: ", ")
         let config = installed == nil ? " --config \(dir)/config" : ""
         let lines = [
@@ -144,14 +176,15 @@ package struct ClusterInitVerb: Verb {
             "Keep the directory secret: member.yaml and pki/ give full control of the cluster.",
             "Keep a copy of it: with one backup, it is all that a recovery needs, secrets included.",
             "The members take backups every hour; 'martlet backup target set' sends them elsewhere.",
-            "",
-            "Next:",
+        ]
+        let steps = [
+            "", "Next:",
             "  1. Boot the members (\(addresses)) with \(dir)/member.yaml as their cloud-config.",
             "  2. Run: martlet status --wait\(config)",
             "  3. Boot any number of workers with \(dir)/worker.yaml. Its token lasts a day.",
             "On a Debian host with the package, run 'martlet provision apply FILE' instead of booting.",
         ]
-        return lines.compactMap { $0 }.joined(separator: "\n")
+        return (lines.compactMap { $0 } + (isRunning ? [] : steps)).joined(separator: "\n")
     }
 }
 

@@ -10,6 +10,7 @@ internal import Join
 internal import NetworkModel
 internal import Patches
 internal import Provisioner
+internal import TLS
 internal import Takeover
 internal import UpdateCommands
 internal import Wire
@@ -177,7 +178,7 @@ package struct ClusterCreateVerb: Verb {
         var files = ClusterFiles(
             members: founding.machines.members, sshKeys: [],
             storeOptions: try options(adding: defaults, session),
-            hasFirewall: true, now: Validity.now)
+            hasFirewall: true, issuer: .makeClusterCA(at: Validity.now))
         (files.range, files.outsideHosts) = (
             founding.layout?.range?.description, founding.machines.outsideHosts
         )

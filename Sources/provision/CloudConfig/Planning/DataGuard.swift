@@ -21,7 +21,13 @@ enum DataGuard {
     private static func refusal(joining cluster: CloudConfig.Cluster, _ machine: MachineFacts)
         -> String?
     {
-        guard let role = machine.clusterRole else {
+        let authorities = [machine.caCertificate, cluster.caCertificate?.bytes].compactMap {
+            $0?.filter { $0 > 0x20 }
+        }
+        let hasOtherCA = Set(authorities).count > 1
+        guard let role = machine.clusterRole,
+            !(machine.isSelfFounded && hasOtherCA && !machine.stores.isEmpty)
+        else {
             if machine.isInEtcdCluster, machine.hasJoined, machine.stores.isEmpty {
                 return "this machine belongs to a cluster without TLS. To join another, \(manual)"
             }
@@ -31,9 +37,7 @@ enum DataGuard {
             }
         }
         guard machine.hasJoined || !machine.stores.isEmpty else { return nil }
-        if let present = machine.caCertificate, let wanted = cluster.caCertificate?.bytes,
-            present.filter({ $0 > 0x20 }) != wanted.filter({ $0 > 0x20 })
-        {
+        if hasOtherCA {
             return "this machine belongs to a cluster with another CA. Use that cluster's "
                 + "cloud-config, or \(manual)"
         }

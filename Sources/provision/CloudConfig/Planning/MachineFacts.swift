@@ -34,6 +34,8 @@ package struct MachineFacts: Equatable, Sendable {
 
     /// It runs Martlet's image, and is not a host with the package, which has other services too.
     package var isImage = false
+    /// It has made its cluster's CA itself.
+    package var isSelfFounded = false
 
     package init() {}
 
@@ -75,6 +77,8 @@ package enum Paths {
     package static let promotion = records + "/promotion"
     /// Exists on a worker whose last certificate was asked for from behind NAT.
     package static let behindNAT = records + "/behind-nat"
+    /// Exists on a machine that has made its cluster's CA itself.
+    package static let selfFounded = "/etc/martlet/self-founded"
     package static let caCertificate = "/etc/martlet/pki/ca.crt"
     package static let caKey = "/etc/martlet/pki/ca.key"
     package static let trust = "/etc/martlet/pki/trust.json"
