@@ -47,6 +47,13 @@ member_command() {
         --peer-listen "127.0.0.1:$(peer_port "$i" "$port")" \
         --metrics-address "127.0.0.1:$(metrics_port "$i" "$port")" \
         --initial-cluster "$(initial_cluster "$port")" --cluster-token "$(cat "$folder/token")"
+    certificate_flags "$folder" "m$i"
+}
+
+# certificate_flags FOLDER NAME: one word a line, and none for a cluster without a CA.
+certificate_flags() {
+    [[ ! -d $1/pki ]] ||
+        printf '%s\n' --cert-file "$1/pki/member-$2.crt" --key-file "$1/pki/member-$2.key" --ca-file "$1/pki/ca.crt"
 }
 
 checksum() { cksum <"$1"; }

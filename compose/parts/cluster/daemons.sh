@@ -43,9 +43,19 @@ stop_daemon() {
     stop_supervised "$1/$2" "martlet-$2"
 }
 
+# store_flags FOLDER FIRST-CLIENT-PORT: sets the array $store.
+store_flags() {
+    mapfile -t store < <(certificate_flags "$1" "$(host_name)")
+    store+=(--store "$(client_addresses "$2")")
+}
+
+host_name() { uname -n | cut -d. -f1; }
+
 # For the cluster in folder $1, whose first client port is $2, as kind $3.
 start_discovery() {
-    start_daemon "$1" discovery "$3" --store "$(client_addresses "$2")" \
+    local store
+    store_flags "$1" "$2"
+    start_daemon "$1" discovery "$3" "${store[@]}" --anonymous read-write \
         --socket "$1/discovery/discovery.sock" --attach-socket "$1/discovery/attach.sock"
 }
 
@@ -57,10 +67,11 @@ install_podman() {
 # Root's units run on a node of the rig. Those of other users run in their own systemd, if they have one;
 # so do root's with MARTLET_UP=host, or if they already did. A node of the image runs its own scheduler.
 start_scheduler() {
-    local store=(--store "$(client_addresses "$2")") why code=0
+    local store why code=0 listen=(--listen "127.0.0.1:$(scheduler_port "$2")")
+    store_flags "$1" "$2"
     if [[ $3 == unit ]] && ! has_node "$1" && [[ $EUID != 0 || ${MARTLET_UP:-} == host || -d $1/scheduler/units ]]; then
         have podman || [[ ${MARTLET_UP:-} == host ]] || install_podman
-        start_daemon "$1" scheduler "$3" "${store[@]}" --user --data "$1/scheduler/units"
+        start_daemon "$1" scheduler "$3" "${store[@]}" "${listen[@]}" --user --data "$1/scheduler/units"
         have podman || say "units run in your systemd user manager; containers need podman, which is not installed"
         return
     fi
@@ -71,7 +82,9 @@ start_scheduler() {
     else
         (start_node "$1" "$2") || code=$?
         if ((code == 0)); then
-            has_image_node "$1" || start_daemon "$1" scheduler process "${store[@]}" --machine n1
+            has_image_node "$1" || start_daemon "$1" scheduler process --store "$(client_addresses "$2")" \
+                --cert-file /etc/martlet/pki/machine.crt --key-file /etc/martlet/pki/machine.key \
+                --ca-file /etc/martlet/pki/ca.crt "${listen[@]}" --machine n1
             say "units run on the node n1; to list them, run '$(rig_of "$1") exec n1 systemctl'"
             return
         fi
@@ -81,18 +94,23 @@ start_scheduler() {
         why="this host cannot run a node"
     fi
     say "martlet-scheduler runs no units and no containers here: $why"
-    start_daemon "$1" scheduler "$3" "${store[@]}" --no-units --data "$1/scheduler/data"
+    start_daemon "$1" scheduler "$3" "${store[@]}" "${listen[@]}" --no-units --data "$1/scheduler/data"
 }
 
 # These two must not act on this host's own /etc/martlet, hence the empty config.
 start_update() {
-    start_daemon "$1" update "$3" --config /dev/null --store "$(client_addresses "$2")" --socket "$1/update/update.sock"
+    local store
+    store_flags "$1" "$2"
+    start_daemon "$1" update "$3" --config /dev/null "${store[@]}" --socket "$1/update/update.sock" \
+        --listen "127.0.0.1:$(($2 - 3))"
 }
 
 start_provision() { start_daemon "$1" provision "$3" --config /dev/null; }
 
 start_update-server() {
-    start_daemon "$1" update-server "$3" --config /dev/null --store "$(client_addresses "$2")" \
+    local store
+    store_flags "$1" "$2"
+    start_daemon "$1" update-server "$3" --config /dev/null "${store[@]}" \
         --listen "127.0.0.1:$(($2 - 2))" --dashboard "127.0.0.1:$(($2 - 1))" --packages "$1/update-server/packages"
 }
 

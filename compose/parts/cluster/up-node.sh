@@ -47,6 +47,7 @@ start_node() {
     else
         stop_node "$folder" && create_node "$@" || return
     fi
+    give_node_certificates "$folder" || return
     ! has_image_node "$folder" || join_node "$@"
 }
 
@@ -71,7 +72,9 @@ make_node_overlay() {
     rm -rf "$folder/overlay"
     mkdir -p "$etc/systemd/system" "$etc/martlet"
     for unit in martlet-store{@.service,.socket}; do ln -s /dev/null "$etc/systemd/system/$unit"; done
-    echo "store = $(client_addresses "$port")" >"$etc/martlet/cluster.conf"
+    printf '%s\n' "store = $(client_addresses "$port")" "ca-file = /etc/martlet/pki/ca.crt" \
+        "cert-file = /etc/martlet/pki/machine.crt" "key-file = /etc/martlet/pki/machine.key" \
+        >"$etc/martlet/cluster.conf"
     echo "listen = 127.0.0.1:$(scheduler_port "$port")" >"$etc/martlet/scheduler.conf"
     echo "dns-upstream = $uplink_dns:53" >"$etc/martlet/discovery.conf"
     printf '%s = yes\n' container-network firewall >"$etc/martlet/network.conf"
@@ -109,7 +112,7 @@ join_node() {
 }
 
 has_joined() {
-    MARTLET_HOST=$(client_addresses "$2") "$binaries/martlet" machine shell n1 -- true </dev/null &>/dev/null &&
+    "$binaries/martlet" machine shell n1 -- true </dev/null &>/dev/null &&
         node_rig "$1" exec n1 test -e /etc/containers/containers.conf.d/60-martlet-network.conf
 }
 
@@ -166,7 +169,6 @@ Public=8080
 UNIT
     cat <<TEXT
   martlet unit start $(printf %q "$1/hello.service")    # a container, on the node n1
-  export MARTLET_RIG=$(printf %q "$1/rig")
   compose/rig outside curl http://10.99.0.1:8080/
   compose/rig exec n1 martlet update status
 
