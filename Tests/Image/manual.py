@@ -190,6 +190,11 @@ def test_a_service_is_deployed_and_reached_from_every_machine(package):
     assert re.search(r"(hello from (m[123]|w1)\n){2}$", step(BY_HAND, "reach"))
 
 
+def test_a_route_delivers_a_greeting_that_comes_with_the_handshake(package):
+    greetings = shell("m3", "for _ in $(seq 100); do timeout 20 cat </dev/tcp/127.1.0.1/80; done").stdout
+    assert greetings.count("hello from") == 100
+
+
 def test_a_user_has_only_its_role(package):
     step(SECURITY, "user")
     as_app = "--cert cluster/pki/client-app.crt --key cluster/pki/client-app.key"

@@ -116,7 +116,11 @@ final class TCPSession: PollHandler {
         case .connecting(let address, _):
             let status = Socket.connect(backendSocket, to: address)
             if status == -EALREADY || status == -EINPROGRESS { return }
-            if status == 0 { return establish() }
+            if status == 0 {
+                establish()
+                // A server that speaks first may have done so already, and no other event would say it.
+                return handle(event, at: end)
+            }
             failed(status)
             selectBackend()
         case .established:
