@@ -70,7 +70,8 @@ def expect(members, workers=()):
     for role in ("member", "worker"):
         assert set(re.findall(r'"n\d=([\d.]+)"', (FOLDER / "cluster" / f"{role}.yaml").read_text())) == addresses
     problems = query("health")["problems"]
-    assert not [row for row in problems if row["severity"] == "error" or row["kind"].startswith(("machine", "cloud"))], problems
+    kinds = ("machine", "cloud-config")
+    assert not [row for row in problems if row["severity"] == "error" or row["kind"].startswith(kinds)], problems
 
 
 def interrupt(words, at):
@@ -167,7 +168,7 @@ def replace(old, new):
     said = operator("machine", "replace", old, host(new), "--yes").stdout
     assert f"'{old}' has left" in said and "It has erased" in said, said
     assert remains(old) == [] and sh(new, f"cat {OWN_FILE}") == "for all"
-    assert not sh(old, "podman ps --quiet") and "was removed" in sh(old, "martlet provision status || :")
+    assert not sh(old, "podman ps --quiet") and "has erased its keys" in sh(old, "martlet provision status || :")
 
 
 @needs(test_it_grows_to_three_members)

@@ -322,6 +322,7 @@ def test_a_removed_member_is_refused_and_a_second_rotation_goes_on_without_it():
     await_voters(3)
     assert node("n1", "cat", f"{PKI}/ca.key").stdout.splitlines()[2] in cloud_config("member")
     rig("start", SPARE)
+    until("it knows", lambda: "was removed" in node(SPARE, "martlet", "provision", "status", check=False).stdout)
     reset(SPARE)
     provision(SPARE, cloud_config("worker"))
     await_machines([SPARE])

@@ -8,6 +8,9 @@ package enum RemovedMachine {
     /// The change that a machine reports when it has retired.
     package static let erasure = "erase the cluster's keys, its store and the data that has moved"
 
+    package static let retirementNotice =
+        "this machine was removed from the cluster, and has erased its keys. To bring it back, run "
+        + "'martlet machine add' with the cluster's folder"
     package static let notice =
         "this machine was removed from the cluster, and runs none of its units. Its volumes are "
         + "still in /var/lib/containers/storage/volumes, and its units' state directories in "

@@ -1,5 +1,6 @@
 package import Base
 package import CloudConfig
+internal import ClusterModel
 internal import Daemon
 internal import TLS
 
@@ -60,6 +61,9 @@ extension Provisioner {
 
     /// Nil when the machine is not configured to join a cluster.
     func joinState() throws(Diagnostic) -> JoinState? {
+        if isRetired {
+            return JoinState(state: "removed", message: RemovedMachine.retirementNotice)
+        }
         let path = Records.directory + "/join"
         guard let bytes = try tree.read(path) else {
             return tree.exists(Paths.joinSettings) ? JoinState(state: "pending") : nil

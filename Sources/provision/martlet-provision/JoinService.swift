@@ -96,6 +96,9 @@ final class JoinService: Service {
         try trust.amend(&machine)
         machine.storeMembers = storeMembers.hosts
         if isRemoved { machine.isRemoved = true }
+        if machine.isRemoved, !MachineFiles.isRemoved {
+            _ = try? MachineFiles.write([], to: RemovedMachine.marker)
+        }
         try rememberCluster(of: machine)
         return machine
     }

@@ -48,6 +48,12 @@ final class TrustFollower {
         let hasKey = try TrustFiles.hasKey(of: trust.authorities.signer)
         machine.certificate?.standing = trust.standing(
             of: certificate, canSign: settings.role == .worker || hasKey)
+        // A rotation waits for every member, and ends the revocations by which a removed one would be told.
+        if settings.role == .member, machine.cluster != nil, !hasKey,
+            machine.certificate?.standing == .retired
+        {
+            machine.isRemoved = true
+        }
     }
 
     /// Takes the record of a member whose certificate has been verified.
