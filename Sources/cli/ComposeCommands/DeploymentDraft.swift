@@ -156,8 +156,15 @@ struct DeploymentDraft {
         if let fileImages, let late = localImages.first(where: { fileImages[$0.path] == nil }) {
             throw .failed("'\(late.shownPath.printable)' has changed meanwhile. Try again")
         }
-        let plan = try planned { () throws(PlanRefusal) in
-            try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
+        let plan: DeploymentPlan
+        do throws(CommandError) {
+            plan = try planned { () throws(PlanRefusal) in
+                try DeploymentPlan(request, view, id: Loop.seed(), at: Loop.wallClock)
+            }
+        } catch {
+            // The refusal's advice would replace the other application.
+            throw stranger.map { .failed("\($0.printable). If it is the same: \(error.message)") }
+                ?? error
         }
         // Notices wait for the images, on which some of them depend.
         if images != nil { show(conversion.notices(about: isForRun ? [] : plan.changedServices)) }
