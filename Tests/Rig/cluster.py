@@ -105,7 +105,8 @@ def test_a_machine_without_configuration_is_a_cluster_of_one():
     await_joined(SPARE)
     assert node(SPARE, "martlet", "status", "--host", "10.99.0.5", "--timeout", "1s", check=False).returncode
     martlet(SPARE, "cluster", "init", "/run/own", "--no-install")
-    assert json.loads(martlet(SPARE, "store", "auth", "status", "--json", "--config", "/run/own/config").stdout)["enabled"]
+    access = martlet(SPARE, "store", "auth", "status", "--json", "--config", "/run/own/config")
+    assert json.loads(access.stdout)["enabled"]
     node(SPARE, "curl", "-fsS", "http://127.0.0.1:4001/v2/keys/greeting", "-XPUT", "-d", "value=hello")
     martlet(SPARE, "machine", "reset", "--local", "--no-reboot", "--yes")
 

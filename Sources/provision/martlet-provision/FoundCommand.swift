@@ -40,8 +40,7 @@ struct FoundCommand: ParsableCommand {
             pki: MachineFiles.pki, seed: Hex.id(Loop.seed()), options: [])
         try MachineFiles.write(
             Array(store.utf8), to: MachineFiles.storeConfig(of: name), mode: 0o640)
-        try MachineFiles.writeClusterConfig(endpoints: [
-            Join.endpoint(address, Join.storeClientPort)
-        ])
+        try MachineFiles.writeClusterConfig(
+            endpoints: ["127.0.0.1", address].map { Join.endpoint($0, Join.storeClientPort) })
     }
 }

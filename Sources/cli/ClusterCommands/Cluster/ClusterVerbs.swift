@@ -121,8 +121,10 @@ package struct ClusterInitVerb: Verb {
                 "without --member, this writes the directory of this machine's cluster, which has its settings already"
             )
         }
-        let hosts = try ClientConfig(path: Paths.clusterSettings).store?.split(separator: ",") ?? []
-        guard hosts.count == 1, let address = Join.host(of: String(hosts[0])) else {
+        let endpoints =
+            try ClientConfig(path: Paths.clusterSettings).store?.split(separator: ",") ?? []
+        let hosts = endpoints.compactMap { Join.host(of: String($0)) }.filter { $0 != "127.0.0.1" }
+        guard hosts.count == 1, let address = hosts.first else {
             throw .failed("this cluster has grown, so its directory has been written already")
         }
         let (authorities, key) = (
