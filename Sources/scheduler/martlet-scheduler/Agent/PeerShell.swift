@@ -34,10 +34,12 @@ final class PeerShell {
     }
 
     private func apply(_ notice: Replica.Notice) {
-        notice.replay(reset: { addresses = [:] }) { pair, value in
-            addresses[pair.name(after: SystemKeys.nodes)] =
-                NodeRecord(stored: value)?.addresses.first
-        }
+        notice.replay(
+            reset: { addresses = [:] },
+            apply: { pair, value in
+                addresses[pair.name(after: SystemKeys.nodes)] =
+                    NodeRecord(stored: value)?.addresses.first
+            })
         let peers = addresses.filter { $0.key != machine }.values.sorted()
         guard !addresses.isEmpty, peers != saved else { return }
         saved = peers
