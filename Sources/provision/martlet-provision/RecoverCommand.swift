@@ -57,7 +57,11 @@ private struct RecoveryRun {
                     Array(text.utf8), to: RecoveryFiles.savedStoreConfig, mode: 0o600)
                 try MachineFiles.remove(config)
             }
-            try run(["systemctl", "stop", "martlet-store.socket", store])
+            // A join that is just ending starts martlet.target, which would cancel an ordinary job.
+            try run([
+                "systemctl", "stop", "--job-mode=replace-irreversibly", "martlet-store.socket",
+                store,
+            ])
         case .moveDataAside:
             guard !exists(kept) else { return }
             try run(["mkdir", "-p", data])
