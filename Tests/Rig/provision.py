@@ -244,7 +244,7 @@ def report(name, state):
 def test_a_trial_restarts_the_store_for_its_options_and_always_ends():
     def generation_with(option):
         """An apply by hand, and its rollback, leave the store running."""
-        apply(config.replace("    store-options:\n", f"    store-options:\n      {option}\n"))
+        apply(config.replace("    ca-cert:", f"    store-options: {{{option}}}\n    ca-cert:"))
         number = status()["generation"]
         output("martlet", "provision", "rollback")
         return number

@@ -55,7 +55,8 @@ extension Systemctl {
             Names.isHostName(hostName) ? ["martlet-store@\(Names.short(hostName)).service"] : []
         let units =
             ClusterUnits.daemons + ["martlet-discovery.socket", "martlet-discovery.service"]
-            + [ContainerNetwork.unit, Systemctl.joinService] + stores
+            + [ContainerNetwork.unit, Systemctl.joinService, "martlet-provision@found.service"]
+            + stores
         let done = run(["stop"], units)
         if done.status != Systemctl.notInstalled { try done.check("stop the Martlet daemons") }
     }
