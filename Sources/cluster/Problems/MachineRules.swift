@@ -207,7 +207,8 @@ extension Problem {
         guard view.configRollout?.hasEnded != false,
             let config = ClusterConfig.missing(on: name, marked: view.marks[name], in: view)
         else { return nil }
-        let file = config.source.replacing(" --machines", with: "")
+        let file = String(config.source.trimmingPrefix("martlet provision apply ")).replacing(
+            " --machines", with: "")
         self.init(
             "cloud-config/\(name)", .cloudConfigDiffers, .warning, .init(.machine, name),
             "does not have the cloud-config '\(file)', which the cluster has for '\(config.selector)'",
