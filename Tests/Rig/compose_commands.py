@@ -227,8 +227,13 @@ def test_a_run_ends_once_whatever_happens():
 
     run = begin(folder)
     (target,) = set(NODES) - {home("ended_data")}
-    martlet("volume", "move", "ended:ended_data", target)
-    assert run.wait() == 143
+    words = command("volume", "move", "ended:ended_data", target)
+    with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as move:
+        assert any("job" in said for said in move.stderr)
+        throughout("the move waits for the run", lambda: run.poll() is None and move.poll() is None, 3)
+        signal_cli(run, "TERM")
+        move.communicate()
+    assert move.returncode == 0 and run.wait() != 0
     if target != "n2":
         martlet("volume", "move", "ended:ended_data", "n2")
 

@@ -86,6 +86,7 @@ def test_services_reach_each_other_by_all_their_names():
         "networks": {"default": {"aliases": ["sql", "db.internal.names"]}},
         # It reaches itself by name before it is healthy.
         "healthcheck": {"test": "wget -qO- my_db && wget -qO- shop_db"},
+        "x-martlet": {"cluster_apis": True},
     }
     services = {
         "my_db": database,

@@ -6,6 +6,7 @@ machine. The slow tests need MARTLET_SOAK=1, which also chooses the sample appli
 
 import json
 import re
+import shlex
 import subprocess
 import sys
 import time
@@ -18,7 +19,7 @@ from compose_site import DOMAIN, SHOP, Site, compose
 from container_images import save
 from image_nodes import add, main, needs, node, reboot, rig, slow, until
 from nodes import IS_SOAK, ROOT
-from releases import FOLDER, martlet, query, sh, signal_cli
+from releases import FOLDER, martlet, problem_kinds, query, sh, signal_cli
 from ssh_hosts import OWN_FILE, operator
 from volume_copies import home
 
@@ -153,6 +154,9 @@ def test_a_promoted_worker_stays_a_member():
     sh("n2", "martlet provision apply /var/lib/martlet/provision/user-data")
     until("it has joined", lambda: sh("n2", "martlet provision status | grep joined || :"))
     assert sh("n2", "grep ^role /etc/martlet/provision.conf") == "role = member"
+    until("it differs", lambda: "cloud-config-differs" in problem_kinds())
+    (advice,) = [row["command"] for row in query("health")["problems"] if row["kind"] == "cloud-config-differs"]
+    operator(*shlex.split(advice)[1:], "--soak", "1s")
     until("all work", lambda: query("health")["health"] != "error")
 
 
@@ -201,6 +205,11 @@ def test_a_retired_machine_is_added_again_and_succeeds_a_member():
     verify("retiring a member", began)
 
 
+def presence():
+    """Empty while the store elects a leader."""
+    return [(row["machine"], row["there"]) for row in query("machine", "list") or []]
+
+
 def blank(name):
     """Starts one more node, and returns it as a host."""
     add(name, ssh_hosts.own_config())
@@ -217,7 +226,7 @@ def test_a_dead_machine_is_replaced_and_its_volume_restored():
     copied = time.monotonic() - 10
     operator("volume", "backup")
     rig("crash", dead)
-    until("it is offline", lambda: not next(row["there"] for row in query("machine", "list") if row["machine"] == dead))
+    until("it is offline", lambda: (dead, False) in presence())
     assert "without what was written since" in operator("machine", "replace", dead, new, code=2).stderr
     stopped = time.monotonic()
     operator("machine", "replace", dead, new, "--yes")
