@@ -43,6 +43,16 @@ extension MachineTrust.Stored {
         #expect(cluster.machines[0].trust.denyList == DenyList())
     }
 
+    @Test mutating func aMemberThatARotationHasPassedByIsLeftBehind() {
+        let old = cluster.machines[1].certificate
+        #expect(!cluster.machines[1].trust.hasLeftBehind(member: old, hasSignersKey: false))
+        cluster.run()
+        let (trust, new) = (cluster.machines[1].trust, cluster.machines[1].certificate)
+        #expect(trust.hasLeftBehind(member: old, hasSignersKey: false))
+        #expect(!trust.hasLeftBehind(member: old, hasSignersKey: true))
+        #expect(!trust.hasLeftBehind(member: new, hasSignersKey: false))
+    }
+
     @Test mutating func aRestoredStoreBringsNothingBack() {
         cluster.run(Rotation(onlyPrepares: true))
         let midway = cluster.record

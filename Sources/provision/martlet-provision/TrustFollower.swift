@@ -48,9 +48,8 @@ final class TrustFollower {
         let hasKey = try TrustFiles.hasKey(of: trust.authorities.signer)
         machine.certificate?.standing = trust.standing(
             of: certificate, canSign: settings.role == .worker || hasKey)
-        // A rotation waits for every member, and ends the revocations by which a removed one would be told.
-        if settings.role == .member, machine.cluster != nil, !hasKey,
-            machine.certificate?.standing == .retired
+        if settings.role == .member, machine.cluster != nil,
+            trust.hasLeftBehind(member: certificate, hasSignersKey: hasKey)
         {
             machine.isRemoved = true
         }

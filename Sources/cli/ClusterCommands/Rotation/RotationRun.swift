@@ -140,11 +140,8 @@ final class RotationRun {
 
     private func introduce(_ generation: Int64, _ authorities: Authorities) throws(CommandError) {
         try confirm()
-        let now = Validity.now
-        let validity = Issuer.Validity(
-            from: now - Join.clockSkew, to: now + Int64(Limits.authorityDays) * Validity.day)
         let (authority, key) = Authority.make(
-            generation: generation, after: try folder.issuer(), validity)
+            generation: generation, after: try folder.issuer(), .ofClusterCA(from: Validity.now))
         try folder.save(next: key)
         var request = authorities.introducing(authority).transaction(replacing: revisions.record)
         // No former member gets the new key, and until the end `health` warns of the rotation itself.

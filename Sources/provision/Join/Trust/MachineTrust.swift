@@ -108,6 +108,12 @@ package struct MachineTrust: Equatable, Sendable {
             ? .outgoing : .current
     }
 
+    /// A rotation waits for every member, and ends the revocations by which a removed one would be told.
+    /// So a member that one has passed by is none any more.
+    package func hasLeftBehind(member certificate: Certificate, hasSignersKey: Bool) -> Bool {
+        !hasSignersKey && standing(of: certificate, canSign: false) == .retired
+    }
+
     // MARK: Format
 
     package init?(decoding bytes: [UInt8]) {
