@@ -483,7 +483,10 @@ let package = Package(
             ["PlatformData", "CloudConfig", "Daemon", "Fetch", "EventLoop", "Base"]),
         library(
             "provision/Installer",
-            ["CloudConfig", "DataSources", "BootSlots", "Daemon", "EventLoop", "Base"]),
+            [
+                "CloudConfig", "DataSources", "BootSlots", "Patches", "Daemon", "EventLoop", "Wire",
+                "Base",
+            ]),
         library(
             "provision/Provisioner",
             [

@@ -106,6 +106,13 @@ def test_lists_every_package_with_its_source(image):
     assert 1735689600 < int(first.removeprefix("# newest ")) <= (image.tree / "usr").stat().st_mtime
 
 
+def test_the_state_partition_has_the_builder(image):
+    builder = pathlib.Path(image.disk).with_suffix(".builder.tar")
+    state, copy = f"{image.disk}?offset={image.partitions['martlet-state'][0]}", image.esp.parent / "builder"
+    run("debugfs", "-R", f"dump /lib/martlet-builder/{builder.name} {copy}", state)
+    run("cmp", builder, copy)
+
+
 def test_the_builder_has_the_public_key_and_not_the_private(image):
     with tarfile.open(pathlib.Path(image.disk).with_suffix(".builder.tar")) as archive:
 

@@ -77,6 +77,14 @@ import Testing
             ])
     }
 
+    @Test func theBuilderOfTheRunningDiskGoesAlong() throws {
+        var release = RunningRelease(osRelease: "VERSION_ID=1\n", slot: "a")
+        (release.image, release.builder) = (KernelImage(commandLine: "quiet"), "/var/lib/a/b.tar")
+        let plan = InstallPlan(
+            release, userData: nil, arguments: try KernelArguments(parsing: ""), work: "/w")
+        #expect(plan.steps.contains(.copy("/var/lib/a/b.tar", to: "/w/state/lib/a/b.tar")))
+    }
+
     @Test func onlyRootReadsTheUserData() throws {
         let path = "/w/state/lib/martlet/provision/user-data"
         let (with, without) = (try steps(userData: [1]), try steps())

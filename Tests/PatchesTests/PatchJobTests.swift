@@ -25,6 +25,37 @@ import Wire
         #expect(cluster.isDue)
     }
 
+    @Test func theFirstBuilderTurnsPatchesOnUnlessAnOperatorHasDeclined() throws {
+        var cluster = Cluster()
+        cluster.view.patches.settings = PatchSettings()
+        cluster.view.updateRecords["w1"]?.hasBuilder = true
+        #expect(cluster.plan.startingMachine == nil)
+        cluster.view.updateRecords["m2"]?.hasBuilder = true
+        #expect(cluster.plan.startingMachine == "m2")
+
+        var (start, off) = (PatchChange(), PatchChange())
+        (start.isOn, start.isDefault, start.builder) = (true, true, ReleaseBuilder(version: "1"))
+        off.isOn = false
+        var declined = cluster
+        declined.view.patches.settings = try off.applied(in: declined.view, at: declined.time)
+        #expect(declined.plan.startingMachine == nil)
+        #expect(try !start.applied(in: declined.view, at: declined.time).on)
+
+        cluster.view.patches.settings = try start.applied(in: cluster.view, at: cluster.time)
+        #expect(cluster.plan.current == "1" && cluster.plan.startingMachine == nil)
+    }
+
+    @Test func aRolloutsBuilderTurnsPatchesOnOnceTheMembersRunItsRelease() {
+        var cluster = Cluster()
+        cluster.view.patches.settings = PatchSettings(builders: [ReleaseBuilder(version: "2")])
+        #expect(cluster.plan.startingMachine == nil && cluster.problems.isEmpty)
+        cluster.view.updateRecords["m1"]?.version = "2"
+        cluster.rollOut("2", phase: .running)
+        #expect(cluster.plan.startingMachine == nil)
+        cluster.rollOut("2")
+        #expect(cluster.plan.startingMachine == "m1")
+    }
+
     @Test func aChangeIsBuiltOnceAndReplacedByTheNext() {
         var cluster = Cluster()
         #expect(cluster.run(fixed) == "built version 1-0.1")

@@ -2520,7 +2520,7 @@ const ProtobufCMessageDescriptor martlet__update__update_offer__descriptor =
   (ProtobufCMessageInit) martlet__update__update_offer__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[26] =
+static const ProtobufCFieldDescriptor martlet__update__update_record__field_descriptors[27] =
 {
   {
     "version",
@@ -2834,6 +2834,18 @@ static const ProtobufCFieldDescriptor martlet__update__update_record__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "has_builder",
+    27,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Update__UpdateRecord, has_builder),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__update__update_record__field_indices_by_name[] = {
   4,   /* field[4] = address */
@@ -2848,6 +2860,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
   16,   /* field[16] = follows_source */
   12,   /* field[12] = follows_stages */
   25,   /* field[25] = generic_kernel */
+  26,   /* field[26] = has_builder */
   22,   /* field[22] = has_source */
   7,   /* field[7] = hold */
   10,   /* field[10] = keys */
@@ -2866,7 +2879,7 @@ static const unsigned martlet__update__update_record__field_indices_by_name[] = 
 static const ProtobufCIntRange martlet__update__update_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 26 }
+  { 0, 27 }
 };
 const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
 {
@@ -2876,7 +2889,7 @@ const ProtobufCMessageDescriptor martlet__update__update_record__descriptor =
   "Martlet__Update__UpdateRecord",
   "martlet.update",
   sizeof(Martlet__Update__UpdateRecord),
-  26,
+  27,
   martlet__update__update_record__field_descriptors,
   martlet__update__update_record__field_indices_by_name,
   1,  martlet__update__update_record__number_ranges,

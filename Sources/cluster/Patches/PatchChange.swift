@@ -7,6 +7,8 @@ package import Wire
 /// An operator's change to the settings. What is nil stays as it is.
 package struct PatchChange: Sendable {
     package var isOn: Bool?
+    /// `isOn` yields to an earlier choice.
+    package var isDefault = false
     package var windows: [String]?
     /// An empty text stands for Debian's archive. A new mirror has no security mirror and no key but
     /// those that are given with it.
@@ -61,7 +63,9 @@ package struct PatchChange: Sendable {
     {
         try validate()
         var next = view.patches.settings
-        if let isOn, exchange(&next.on, with: isOn) != isOn { next.since = time }
+        if let isOn, next.since == 0 || !isDefault && next.on != isOn {
+            (next.on, next.since) = (isOn, time)
+        }
         next.windows = windows ?? next.windows
         if let mirror, mirror != next.mirror {
             (next.mirror, next.securityMirror, next.archiveKey) = (mirror, "", [])
@@ -100,7 +104,9 @@ package struct PatchChange: Sendable {
                 ReleaseVersion($0.version) < ReleaseVersion($1.version)
             })
         else { return "no member runs the image in a release that can build them" }
-        guard !builders.contains(where: { members.contains(where: $0.isFor) }) else { return nil }
+        guard !members.contains(where: { $0.hasBuilder && $0.takesPatches }),
+            !builders.contains(where: { members.contains(where: $0.isFor) })
+        else { return nil }
         return "the members need the builder of version \(PatchVersion(highest.version).base)"
             + (highest.genericKernel ? " with the generic kernel" : "")
     }

@@ -112,6 +112,16 @@ package struct PatchPlan {
 
     // MARK: The job
 
+    /// The member whose job turns patches on, or sends the builder that has come on its disk. Patches
+    /// begin with the first builder of the members' release, unless an operator has turned them off.
+    package var startingMachine: String? {
+        guard settings.isWanted, current == nil, view.activeRollout == nil else { return nil }
+        return view.machines { member in
+            member.buildsPatches && member.takesPatches && member.confirmed
+                && (member.hasBuilder || settings.builders.contains { $0.isFor(member) })
+        }.first { view.machines[$0] != nil }
+    }
+
     /// The member that runs the job next. The last one has the builder's image already, and after a
     /// failure the next one tries.
     package var jobMachine: String? {
@@ -172,11 +182,22 @@ package struct PatchPlan {
     }
 }
 
+extension PatchSettings {
+    /// They are on, or nobody has turned them off.
+    package var isWanted: Bool { on || since == 0 }
+}
+
 extension ReleaseBuilder {
     /// Of the pushed images.
     package static let repository = "martlet-builder"
 
-    func isFor(_ machine: UpdateRecord) -> Bool {
+    /// Where compose/os/make-disk puts the builder of this release.
+    package static func pathOnDisk(of version: String, genericKernel: Bool) -> String {
+        "/var/lib/martlet-builder/martlet-\(PatchVersion(version).base)"
+            + (genericKernel ? "-generic" : "") + ".builder.tar"
+    }
+
+    package func isFor(_ machine: UpdateRecord) -> Bool {
         PatchVersion(machine.version).base == version && machine.genericKernel == genericKernel
     }
 }

@@ -10,6 +10,7 @@
 ///
 /// Invariants:
 /// - Only an operator changes the base: a release counts as the cluster's only with its builder.
+/// - Patches that an operator has turned off stay off.
 /// - No package goes back to a lower version, and no two builds get one version.
 /// - The packages of a release that was given up are not built again.
 /// - A run counts as failed until it has recorded its success.

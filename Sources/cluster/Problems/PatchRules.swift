@@ -21,11 +21,18 @@ struct PatchRules {
     }
 
     private var failedJob: Finding? {
-        guard view.patches.settings.on else { return nil }
+        guard view.patches.settings.on || plan.startingMachine != nil else { return nil }
         let problem = { (cause: String, command: String) in
             Problem(
                 "patches", .patchFailed, .warning, .init(.cluster, "cluster"),
                 "cannot build patches\(cause)", run: command)
+        }
+        if let member = plan.startingMachine {
+            return Finding(
+                problem(
+                    ": martlet-patch.service on '\(member)' does not get them started",
+                    "martlet machine shell \(member.shellWord) -- journalctl -u martlet-patch"),
+                after: Limits.patchJobStart)
         }
         let isPlanned = view.activeRollout != nil
         if let obstacle = status.obstacle {

@@ -61,6 +61,9 @@ package struct InstallPlan: Sendable {
         if release.hasKeptState {
             steps.append(.unpack(RunningRelease.keptState, into: work + "/state"))
         }
+        if let builder = release.builder {
+            steps.append(.copy(builder, to: "\(work)/state\(builder.dropFirst("/var".count))"))
+        }
         if let userData { steps.append(.write(userData, to: records + "/user-data", mode: 0o600)) }
     }
 

@@ -5,7 +5,8 @@
 /// - A disk that is in use is never written. One with data is written only if the caller says so.
 /// - The disk gets the layout of `compose/image`, with the release in slot a. It boots by UEFI and BIOS.
 ///
-/// Imports: `CloudConfig`, `DataSources`, `BootSlots`, `Daemon`, `EventLoop`, `Base`, the C library.
+/// Imports: `CloudConfig`, `DataSources`, `BootSlots`, `Patches`, `Daemon`, `EventLoop`, `Wire`, `Base`,
+/// the C library.
 /// Never: the store, the network.
 internal import Base
 internal import BootSlots
@@ -14,6 +15,8 @@ internal import Daemon
 internal import DataSources
 package import EventLoop
 internal import Glibc
+internal import Patches
+internal import Wire
 
 package struct Installer {
     private static let largestKernel = 64 << 20
@@ -94,6 +97,9 @@ package struct Installer {
         let kernel = try? SmallFile.read(release.kernel, limit: Installer.largestKernel)
         release.image = KernelImage(header: kernel ?? [])
         release.hasKeptState = FileStamp(of: RunningRelease.keptState) != nil
+        release.builder = [false, true].map {
+            ReleaseBuilder.pathOnDisk(of: release.version, genericKernel: $0)
+        }.first { FileStamp(of: $0) != nil }
         guard release.image != nil else {
             throw failure("'\(release.kernel)' is missing or damaged")
         }

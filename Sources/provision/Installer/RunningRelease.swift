@@ -14,6 +14,8 @@ package struct RunningRelease: Equatable, Sendable {
     let kernel: String
     package var image: KernelImage?
     package var hasKeptState = false
+    /// The path of the builder that has come on the running disk.
+    package var builder: String?
 
     /// The arguments are the texts of os-release and of `slotFile`.
     package init(osRelease: String, slot: String) {

@@ -79,7 +79,9 @@ final class AgentRunner {
         )
         (view.cluster, view.isWorker) = (link?.cluster, link?.workerName != nil)
         (view.keys, view.newestPackage) = (keys.fingerprints, disk.disk.newestPackage)
-        view.hasGenericKernel = disk.disk.hasGenericKernel
+        (view.hasGenericKernel, view.hasBuilder) = (
+            disk.disk.hasGenericKernel, disk.disk.hasBuilder
+        )
         var (time, local) = unsafe (time_t(view.time), tm())
         unsafe localtime_r(&time, &local)
         view.utcOffset = unsafe local.tm_gmtoff

@@ -75,7 +75,7 @@ struct  Martlet__Patch__PatchSettings
    */
   uint64_t generation;
   /*
-   * When `on` was last set.
+   * When `on` was last set; 0 until somebody has chosen, or the first builder has turned it on.
    */
   uint64_t since;
 };

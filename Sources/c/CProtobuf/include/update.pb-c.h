@@ -583,10 +583,14 @@ struct  Martlet__Update__UpdateRecord
    * Its release has Debian's kernel for real hardware, and not the one for virtual machines.
    */
   protobuf_c_boolean generic_kernel;
+  /*
+   * Its disk has come with the builder of its release.
+   */
+  protobuf_c_boolean has_builder;
 };
 #define MARTLET__UPDATE__UPDATE_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__update__update_record__descriptor) \
-    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0 }
+    , (char *)protobuf_c_empty_string, 0, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, 0,NULL, (char *)protobuf_c_empty_string, (char *)protobuf_c_empty_string, NULL, 0,NULL, 0,NULL, 0,NULL, 0, 0, 0, 0,NULL, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0 }
 
 
 struct  Martlet__Update__RolloutMachine

@@ -95,10 +95,12 @@ package struct ClusterCreateVerb: Verb {
     /// operator's choice alone.
     private func turnPatchesOn(_ cluster: CommandContext) -> (window: String?, notice: String) {
         var change = PatchChange()
-        change.isOn = true
+        (change.isOn, change.isDefault) = (!noPatches, !noPatches)
         do throws(CommandError) {
             var patches = try cluster.updateCluster().patches
-            if !noPatches, patches.settings.since == 0 {
+            if noPatches {
+                patches = try PatchSetup(cluster).commit(change, "turn patches off").patches
+            } else if patches.settings.since == 0 {
                 patches = try PatchSetup(cluster).turnOn(change, builder: nil).patches
             }
             guard patches.settings.on else {

@@ -54,27 +54,48 @@ package struct PatchSetup {
         return try commit(change, "turn patches on")
     }
 
+    /// What the job does on `PatchPlan.startingMachine`. False on any other.
+    func start() throws(CommandError) -> Bool {
+        let view = try session.updateCluster()
+        guard let name = PatchPlan(view).startingMachine, view.machines[name]?.id == ThisMachine.id,
+            let own = view.updateRecords[name]
+        else { return false }
+        var change = PatchChange()
+        (change.isOn, change.isDefault) = (true, true)
+        if !view.patches.settings.builders.contains(where: { $0.isFor(own) }) {
+            change.builder = try push(
+                ReleaseBuilder.pathOnDisk(of: own.version, genericKernel: own.genericKernel))
+        }
+        _ = try commit(change, "turn patches on")
+        return true
+    }
+
     /// Before the rollout of a bundle. Returns a warning if patches would end with that release.
     func pushBuilder(beside bundle: String, of version: String) throws(CommandError) -> String? {
         let settings = try session.updateCluster().patches.settings
-        guard settings.on else { return nil }
+        guard settings.isWanted else { return nil }
         let (path, base) = (
             String(bundle.dropLast(".update".count)) + Self.suffix, PatchVersion(version).base
         )
         guard Descriptor.exists(path), (try? Self.describe(path))?.version == version else {
-            return settings.builders.contains { $0.version == base }
+            return !settings.on || settings.builders.contains { $0.version == base }
                 ? nil
                 : "there is no martlet-\(base)\(Self.suffix) beside the bundle, so that release gets no "
                     + "patches until you run 'martlet update patches on --builder FILE'"
         }
         var change = PatchChange()
         change.builder = try push(path)
-        _ = try commit(change, "add the builder of version \(version)")
+        let patches = try commit(change, "add the builder of version \(version)").patches
+        if !patches.settings.on {
+            session.note(
+                "after this rollout, the cluster installs Debian's updates by itself, in the window "
+                    + "\(patches.windowText); 'martlet update patches off' prevents that")
+        }
         return nil
     }
 
     /// A builder that is dropped loses its tag, and the cluster then deletes its image.
-    func commit(_ change: PatchChange, _ what: String) throws(CommandError) -> ClusterView {
+    package func commit(_ change: PatchChange, _ what: String) throws(CommandError) -> ClusterView {
         var view = ClusterView()
         try session.commit(what) { () throws(CommandError) in
             let revision = try session.readKey(SystemKeys.patchSettings, what)?.modRevision ?? 0

@@ -207,6 +207,6 @@ package struct PatchRunVerb: Verb {
     package init() {}
 
     package func perform(_ session: CommandContext) throws(CommandError) {
-        try PatchRunner(session)?.run()
+        if try !PatchSetup(session).start() { try PatchRunner(session)?.run() }
     }
 }

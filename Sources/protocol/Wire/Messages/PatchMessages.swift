@@ -65,7 +65,7 @@ package struct PatchSettings: WireMessage {
     package var builders: [ReleaseBuilder]
     /// Rises with each request for a check, which an operator's change is too.
     package var generation: UInt64
-    /// When `on` was last set.
+    /// When `on` was last set; 0 until somebody has chosen, or the first builder has turned it on.
     package var since: UInt64
 
     package init() { self.init(on: false) }

@@ -1085,6 +1085,8 @@ package struct UpdateRecord: WireMessage {
     package var newestPackage: UInt64
     /// Its release has Debian's kernel for real hardware, and not the one for virtual machines.
     package var genericKernel: Bool
+    /// Its disk has come with the builder of its release.
+    package var hasBuilder: Bool
 
     package init() { self.init(version: "") }
 
@@ -1114,7 +1116,8 @@ package struct UpdateRecord: WireMessage {
         hasSource: Bool = false,
         built: UInt64 = 0,
         newestPackage: UInt64 = 0,
-        genericKernel: Bool = false
+        genericKernel: Bool = false,
+        hasBuilder: Bool = false
     ) {
         self.version = version
         self.confirmed = confirmed
@@ -1142,6 +1145,7 @@ package struct UpdateRecord: WireMessage {
         self.built = built
         self.newestPackage = newestPackage
         self.genericKernel = genericKernel
+        self.hasBuilder = hasBuilder
     }
 }
 
@@ -1189,6 +1193,7 @@ extension UpdateRecord: @unsafe Packed {
         built = unsafe raw.built
         newestPackage = unsafe raw.newest_package
         genericKernel = unsafe raw.generic_kernel != 0
+        hasBuilder = unsafe raw.has_builder != 0
     }
 
     package func pack(into raw: inout Martlet__Update__UpdateRecord, _ arena: MessageArena) {
@@ -1223,6 +1228,7 @@ extension UpdateRecord: @unsafe Packed {
         unsafe raw.built = built
         unsafe raw.newest_package = newestPackage
         unsafe raw.generic_kernel = genericKernel ? 1 : 0
+        unsafe raw.has_builder = hasBuilder ? 1 : 0
     }
 }
 

@@ -24,6 +24,7 @@ package struct MachineView: Sendable {
     /// Of the running image, as in `UpdateRecord`.
     package var newestPackage: UInt64 = 0
     package var hasGenericKernel = false
+    package var hasBuilder = false
     /// Seconds that the maintenance windows' time zone is ahead of UTC.
     package var utcOffset = 0
 

@@ -66,6 +66,7 @@ extension UpdateAgent {
             return nil
         }
         let plan = PatchPlan(cluster)
+        if plan.startingMachine == view.name { return .startPatchJob }
         return plan.jobMachine == view.name
             && plan.isJobDue(at: view.time, every: UInt64(policy.patchInterval.wholeSeconds))
             ? .startPatchJob : nil
@@ -75,6 +76,6 @@ extension UpdateAgent {
         (record.takesPatches, record.buildsPatches) = (takesPatches, !view.isWorker)
         (record.hasSource, record.built) = (policy.hasSource, view.buildTime)
         (record.newestPackage, record.genericKernel) = (view.newestPackage, view.hasGenericKernel)
-        record.keys = view.keys
+        (record.keys, record.hasBuilder) = (view.keys, view.hasBuilder)
     }
 }

@@ -1,6 +1,7 @@
 import BootSlots
 import Daemon
 import Glibc
+import Patches
 import ReleaseBundle
 import Wire
 
@@ -21,6 +22,7 @@ struct BootDisk: Sendable {
     /// As in `UpdateRecord`.
     let newestPackage: UInt64
     let hasGenericKernel: Bool
+    let hasBuilder: Bool
 
     /// Nil if this machine was not booted from the image.
     init?() {
@@ -34,6 +36,8 @@ struct BootDisk: Sendable {
         (newestPackage, hasGenericKernel) = (
             packages?.newest ?? 0, packages?.hasGenericKernel == true
         )
+        let builder = ReleaseBuilder.pathOnDisk(of: runningRelease, genericKernel: hasGenericKernel)
+        hasBuilder = FileStamp(of: builder) != nil
         var status = stat()
         buildTime =
             unsafe stat(Paths.osRelease, &status) == 0 ? UInt64(clamping: status.st_mtim.tv_sec) : 0
