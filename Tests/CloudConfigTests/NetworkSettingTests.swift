@@ -35,7 +35,7 @@ import Testing
 
     private func newImage(at address: String = "10.0.0.1") -> MachineFacts {
         var machine = MachineFacts()
-        (machine.isImage, machine.variables) = (true, Variables(addresses: [address]))
+        (machine.installation, machine.variables) = (.image, Variables(addresses: [address]))
         return machine
     }
 
@@ -45,6 +45,20 @@ import Testing
         #expect(try written("martlet: {firewall: false}", machine) == "container-network = yes")
         machine.stores = ["a"]
         #expect(try written("hostname: a", machine) == nil)
+    }
+
+    @Test func thePackageGuardsOnlyTheClusterUnlessItHasClosedEverythingBefore() throws {
+        var machine = MachineFacts()
+        machine.installation = .debianPackage
+        let first = ["container-network = yes", "firewall = yes", "firewall-cluster-only = yes"]
+        #expect(try written("hostname: a", machine) == first.joined(separator: "|"))
+        machine.networkSettings = first
+        #expect(try written("martlet: {firewall: true}", machine) == nil)
+        #expect(try written("martlet: {firewall: false}", machine) == "container-network = yes")
+        machine.networkSettings = ["firewall = yes"]
+        #expect(
+            try written("martlet: {firewall: {open: [80]}}", machine)
+                == "firewall = yes|firewall-open = 80/tcp")
     }
 
     @Test func aStoreWithoutTLSAdmitsItsMembersAndPrivateAddresses() throws {

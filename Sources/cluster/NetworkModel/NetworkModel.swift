@@ -15,6 +15,8 @@
 package enum ContainerNetwork {
     package static let unit = "martlet-discovery@network.service"
     package static let link = "martlet0"
+    /// The names of the bridges of the machine's subnets, as nftables matches them.
+    package static let bridges = "podman-*"
     /// WireGuard's UDP port. The usual 51820 is left to the operator's own tunnels.
     package static let port: UInt16 = 2384
     /// The nftables tables, each with its family.
@@ -23,6 +25,12 @@ package enum ContainerNetwork {
     package static let isolationTable = "inet martlet-isolation"
     package static let bridgeTable = "bridge martlet-isolation"
 
+    /// The cgroup of `UnitSlices.all`.
+    package static let unitsGroup = "system.slice/system-units.slice"
+    /// The OCI hook, which the package and the image have.
+    package static let hook = "/usr/lib/martlet/container-network"
+    /// Only the image has it.
+    package static let bootFirewall = "/usr/lib/martlet/boot-firewall"
     package static let configFile = "/etc/martlet/network.conf"
     package static let stateFolder = "/var/lib/martlet/network"
     package static let keyFile = stateFolder + "/private-key"
@@ -48,6 +56,6 @@ package enum ContainerNetwork {
     package static let publicPortsFolder = "/run/systemd/martlet/public"
     /// The same for the lines of its `UnitNetworks`, if it has that section.
     package static let networksFolder = "/run/systemd/martlet/networks"
-    /// The image's OCI hook describes each container in a file that is named by its address.
+    /// The OCI hook describes each container in a file that is named by its address.
     package static let containersFolder = "/run/martlet-containers/by-address"
 }

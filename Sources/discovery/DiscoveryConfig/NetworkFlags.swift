@@ -16,6 +16,12 @@ struct NetworkFlags: ParsableArguments {
     @Flag(help: "With --network: close the ports that nothing declares public.")
     var firewall = false
 
+    @Flag(
+        help:
+            "With --firewall: close only the ports of Martlet and its units, and none of the host's own."
+    )
+    var firewallClusterOnly = false
+
     @Option(
         help: ArgumentHelp(
             "With --firewall: open ports, as in '8080', '53/udp from 192.0.2.0/24' or 'all from "
@@ -25,6 +31,7 @@ struct NetworkFlags: ParsableArguments {
     func settings() throws -> NetworkSettings {
         var settings = NetworkSettings()
         (settings.wantsNetwork, settings.wantsFirewall) = (containerNetwork, firewall)
+        settings.guardsClusterOnly = firewallClusterOnly
         settings.range = networkRange.flatMap { AddressRange(clusterRange: $0) }
         if let networkRange, settings.range == nil {
             throw ValidationError(

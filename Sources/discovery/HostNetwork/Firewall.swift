@@ -16,6 +16,8 @@ package struct Firewall: Equatable, Sendable {
     private let entries: [Entry]
     private let machines: [String]
     private let range: AddressRange?
+    private let guardsClusterOnly: Bool
+    private let unitsGroup: UInt?
 
     private static let memberPorts: [(UInt16, String)] = [
         (2380, "members that join or change their address (TLS)"),
@@ -33,8 +35,9 @@ package struct Firewall: Equatable, Sendable {
     init(
         _ settings: NetworkSettings, unitPorts: [(unit: String, opening: PortOpening)],
         isIngress: Bool, ingressPorts: [IngressPort] = [], hasPeersBehindNAT: Bool = false,
-        machines: [String], range: AddressRange?
+        machines: [String], range: AddressRange?, unitsGroup: UInt?
     ) {
+        (guardsClusterOnly, self.unitsGroup) = (settings.guardsClusterOnly, unitsGroup)
         let fixed: [(UInt16, String)] =
             [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
             + (isIngress ? IngressHost.ports.map { ($0, "the ingress") } : [])
@@ -85,32 +88,68 @@ package struct Firewall: Equatable, Sendable {
     package var table: RuleTable {
         let trusted = Firewall.trustedLinks.map { "iifname \"\($0)\" accept" }
         let known = "ct state established,related accept"
-        // A reset would end a connection that is older than the kernel's tracking.
-        let rest = ["ct state invalid drop", "tcp flags & (syn | ack) != syn drop", "goto refuse"]
         let basics = [
             "meta l4proto { icmp, ipv6-icmp } accept", "udp sport 67 udp dport 68 accept",
             "ip6 saddr fe80::/10 udp dport 546 accept",
         ]
         let spoofed = range.map { ["ip daddr \($0) drop", "ip saddr \($0) drop"] } ?? []
+        let scope = guardsClusterOnly ? clusterScope : Firewall.machineScope
         return RuleTable(
             name: ContainerNetwork.firewallTable,
             chains: [
-                RuleTable.refusal, Firewall.metadata, .init(name: "admit", rules: admissions),
+                RuleTable.refusal, Firewall.closure, Firewall.metadata,
+                .init(name: "admit", rules: admissions),
                 .init(
                     name: "guard", type: "filter hook prerouting priority -300",
                     rules: trusted + spoofed),
                 .init(
                     name: "input", type: "filter hook input priority -1",
-                    rules: [known] + trusted + basics + ["jump admit"] + rest),
+                    rules: [known] + trusted + basics + ["jump admit"] + scope.input),
                 .init(
                     name: "forward", type: "filter hook forward priority -1",
-                    rules: [known, "jump metadata"] + trusted + fullAccess
-                        + ["ct status dnat jump admit"] + rest),
+                    rules: [known, scope.metadata] + trusted + fullAccess
+                        + ["ct status dnat jump admit"] + scope.forward),
                 .init(
                     name: "output", type: "filter hook output priority -1",
-                    rules: [known, "meta skuid != 0 jump metadata"]),
+                    rules: [known] + scope.output),
             ])
     }
+
+    /// The rules that say what is closed, unless it has been admitted.
+    private struct Scope {
+        var input: [String]
+        var forward: [String]
+        var metadata: String
+        var output: [String] = []
+    }
+
+    private static let machineScope = Scope(
+        input: ["goto close"], forward: ["goto close"], metadata: "jump metadata",
+        output: ["meta skuid != 0 jump metadata"])
+
+    /// nft looks the cgroup up once. Its ID is in the rule, so that a new cgroup makes a new rule.
+    private var clusterScope: Scope {
+        let limited = entries.filter { !$0.sources.isEmpty }.compactMap(\.ports).map {
+            "meta l4proto \($0.transport) ct original proto-dst \($0.span) goto close"
+        }
+        let listeners = unitsGroup.map {
+            "socket cgroupv2 level 2 \"\(ContainerNetwork.unitsGroup)\" goto close comment \"\($0)\""
+        }
+        let daemons = [
+            "tcp dport { 2379, 2380, 2385-2390, 4001 } goto close",
+            "udp dport \(ContainerNetwork.port) goto close",
+        ]
+        let bridges = "\"\(ContainerNetwork.bridges)\""
+        return Scope(
+            input: daemons + limited + (listeners.map { [$0] } ?? []),
+            forward: ["oifname \(bridges) goto close"] + limited.map { "ct status dnat \($0)" },
+            metadata: "iifname \(bridges) jump metadata")
+    }
+
+    /// A reset would end a connection that is older than the kernel's tracking.
+    private static let closure = RuleTable.Chain(
+        name: "close",
+        rules: ["ct state invalid drop", "tcp flags & (syn | ack) != syn drop", "goto refuse"])
 
     /// A published port has been translated by now, so the connection's original port decides.
     private var admissions: [String] {

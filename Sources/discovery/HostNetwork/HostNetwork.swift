@@ -29,6 +29,8 @@ package struct NetworkSettings: Equatable, Sendable {
     /// Nil accepts the cluster's.
     package var range: AddressRange?
     package var wantsFirewall = false
+    /// The firewall leaves the ports of the host's own services alone.
+    package var guardsClusterOnly = false
     package var isMember = false
     package var openings: [FirewallOpening] = []
 
@@ -49,7 +51,11 @@ package struct HostNetwork: Sendable {
     package var subnetInUse: AddressRange?
     /// The one from before the network was turned off. Containers may still run in it.
     package var lastSubnet: AddressRange?
-    /// All that the image's OCI hook has described; nil on a machine without that hook.
+    /// On a host with the package, the containers on any other bridge are the host's own.
+    package var ownsAllBridges = true
+    /// The ID of the cgroup of the cluster's units, while that exists.
+    package var unitsGroup: UInt?
+    /// All that the OCI hook has described; nil on a machine without that hook.
     package var containers: [LocalContainer]?
     /// Isolation was on when the daemon last ran, and the store has not been read since.
     package var wasIsolated = false
@@ -129,7 +135,7 @@ package struct HostNetwork: Sendable {
             ingressPorts: plan.ingress?.ports ?? [],
             hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
             machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
-            range: tunnel?.range)
+            range: tunnel?.range, unitsGroup: settings.guardsClusterOnly ? unitsGroup : nil)
     }
 
     private var runningContainers: [LocalContainer] {
@@ -164,7 +170,8 @@ package struct HostNetwork: Sendable {
         destinations.map {
             Isolation(
                 runningContainers, $0, isOn: plan.isIsolated || wasIsolated,
-                projects: plan.isolatedProjects.filter(plan.isolates))
+                projects: plan.isolatedProjects.filter(plan.isolates),
+                bridges: ownsAllBridges ? "podman*" : ContainerNetwork.bridges)
         }
     }
 

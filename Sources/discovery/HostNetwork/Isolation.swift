@@ -22,6 +22,8 @@ package struct Isolation {
     /// Those that are isolated although it is off.
     private let projects: Set<String>
     private let range: AddressRange
+    /// The names of those whose containers it judges.
+    private let bridges: String
     private let ports: [Port]
     private let destinations: Destinations
 
@@ -30,9 +32,9 @@ package struct Isolation {
 
     init(
         _ containers: [LocalContainer], _ destinations: Destinations, isOn: Bool,
-        projects: Set<String> = []
+        projects: Set<String>, bridges: String
     ) {
-        self.projects = isOn ? [] : projects
+        (self.projects, self.bridges) = (isOn ? [] : projects, bridges)
         (self.isOn, self.destinations, range) = (isOn, destinations, destinations.range)
         let all = containers.flatMap { container in
             let isIsolated = isOn || projects.contains(ServiceID.namespace(of: container.unit))
@@ -88,7 +90,7 @@ package struct Isolation {
     /// A service's address is judged before it is translated, and any other afterwards.
     private var entrances: [RuleTable.Chain] {
         let known = [
-            "iifname != \"podman*\" accept", "ct mark & \(Isolation.mark) != 0 accept",
+            "iifname != \"\(bridges)\" accept", "ct mark & \(Isolation.mark) != 0 accept",
             "ct direction reply accept",
         ]
         let basics = [

@@ -81,7 +81,7 @@ package struct KernelRouteRules: Equatable, Sendable {
         RuleTable.Chain(
             name: "strangers", type: "filter hook prerouting priority -300",
             rules: [
-                // Containers reach the routes; see the image's container-network hook.
+                // Containers reach the routes; see the hook container-network.
                 "iifname \"podman*\" ip daddr != 127.0.0.0/24 return",
                 "iifname != \"lo\" ip daddr 127.0.0.0/8 drop",
             ]),

@@ -4,7 +4,7 @@ internal import Glibc
 package struct FileStamp: Equatable, Sendable {
     package var mode: UInt32
     private var device: UInt
-    private var inode: UInt
+    package private(set) var inode: UInt
     private var size: Int
     private var seconds: Int
     private var nanoseconds: Int

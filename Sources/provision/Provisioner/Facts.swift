@@ -21,7 +21,10 @@ extension Provisioner {
         (facts.importedKeys, facts.formerUsers) = (importedKeys, inventory.users)
         facts.stores = try stores()
         facts.isSelfFounded = tree.exists(Paths.selfFounded)
-        facts.isImage = tree.exists(Paths.bootFirewall)
+        if tree.exists(ContainerNetwork.hook) {
+            facts.installation =
+                tree.exists(ContainerNetwork.bootFirewall) ? .image : .debianPackage
+        }
         facts.networkSettings = try networkSettings()
         facts.restoredNetworkSettings = restoredNetworkSettings
         if let settings = try tree.read(Paths.joinSettings) {

@@ -6,7 +6,7 @@ internal import PlatformData
 struct Records {
     static let directory = Paths.records
     static let runtimeDirectory = Paths.runtimeRecords
-    static let stateFile = directory + "/state.json"
+    static let stateFile = Paths.provisioningState
     static let historyFile = directory + "/history.json"
     private static let inventoryFile = directory + "/inventory.json"
     private static let metadataFile = directory + "/metadata.json"

@@ -4,6 +4,7 @@ import CloudConfig
 import Daemon
 import EventLoop
 import Join
+import NetworkModel
 import TLS
 
 /// What martlet-provision@found.service runs. It writes what a join would, so that no daemon has to
@@ -31,8 +32,13 @@ struct FoundCommand: ParsableCommand {
             for: MachineFiles.privateKey().publicKey,
             lifetime: Join.defaultCertificateLifetime)
         try MachineFiles.write(certificate.pem, to: MachineFiles.certificate)
+        // A cloud-config has chosen for itself, and the image applies one at each boot.
+        let hasChosen = [Paths.provisioningState, ContainerNetwork.configFile].contains {
+            FileStamp(of: $0) != nil
+        }
+        let needsNetwork = !hasChosen && FileStamp(of: ContainerNetwork.hook) != nil
         // From the last of these on, the join daemon would finish after a crash.
-        for entry in Plan.entries(of: cluster) {
+        for entry in (needsNetwork ? [Plan.networkFileOfPackage] : []) + Plan.entries(of: cluster) {
             guard case .file(let bytes, let mode) = entry.content else { continue }
             try MachineFiles.write(bytes, to: entry.path, mode: mode)
         }

@@ -137,7 +137,7 @@ package struct ClusterInitVerb: Verb {
         return ClusterFiles(
             members: [ClusterMember(name: ThisMachine.name, address: address)], sshKeys: [],
             storeOptions: [],
-            hasFirewall: Descriptor.exists(Paths.bootFirewall), issuer: issuer)
+            hasFirewall: true, issuer: issuer)
     }
 
     private static func publicKeys(in path: String) throws(CommandError) -> [String] {

@@ -4,19 +4,18 @@ import Glibc
 import HostNetwork
 import NetworkModel
 
-/// Works with the image's OCI hook, which holds a container back until the rules know it.
+/// Works with the OCI hook, which holds a container back until the rules know it.
 ///
 /// The hook describes the container in a file, signals this process, and waits for its link to appear in
 /// the list of admitted ones. It waits only while `isolatedFile` exists, which outlasts this process.
 final class ContainerGate {
     private var signals: Signals?
 
-    private static let hook = "/usr/lib/martlet/container-network"
     private static let processFile = ContainerNetwork.runtimeFolder + "/pid"
     private static let admittedFile = ContainerNetwork.runtimeFolder + "/admitted"
     private static let isolatedFile = ContainerNetwork.isolatedFile
 
-    static var hasHook: Bool { FileStamp(of: hook) != nil }
+    static var hasHook: Bool { FileStamp(of: ContainerNetwork.hook) != nil }
     static var wasIsolated: Bool { mark == [] }
 
     /// The content of `isolatedFile`. It is empty unless only some projects are isolated.

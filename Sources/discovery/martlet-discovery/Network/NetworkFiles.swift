@@ -9,6 +9,7 @@ import Wire
 final class NetworkFiles {
     private let log: Log
     private var stamps: [String: FileStamp] = [:]
+    private var unitsGroup: UInt?
     private var isSaved = false
     private var isFailing = false
     private var savedFirewall: Firewall??
@@ -51,6 +52,7 @@ final class NetworkFiles {
         network.subnetInUse = subnet(ContainerNetwork.subnetFile)
         network.lastSubnet = subnet(ContainerNetwork.lastSubnetFile)
         network.containers = ContainerGate.hasHook ? [] : nil
+        network.ownsAllBridges = FileStamp(of: ContainerNetwork.bootFirewall) != nil
         network.wasIsolated = ContainerGate.wasIsolated
         save(network.records)
     }
@@ -58,7 +60,14 @@ final class NetworkFiles {
     /// Two changes within one tick of the clock leave a folder with the same stamp.
     func expectContainer() { stamps[ContainerNetwork.containersFolder] = nil }
 
-    var hasChanges: Bool { NetworkFiles.watched.contains { FileStamp(of: $0) != stamps[$0] } }
+    var hasChanges: Bool {
+        NetworkFiles.watched.contains { FileStamp(of: $0) != stamps[$0] }
+            || unitsGroup != NetworkFiles.unitsGroup
+    }
+
+    private static var unitsGroup: UInt? {
+        FileStamp(of: "/sys/fs/cgroup/" + ContainerNetwork.unitsGroup)?.inode
+    }
 
     /// `onContainers` is called if a container may have come or gone.
     func refresh(_ network: inout HostNetwork, onContainers: () -> Void) {
@@ -66,6 +75,8 @@ final class NetworkFiles {
         guard hasChanges else { return }
         let described = stamps[ContainerNetwork.containersFolder]
         for path in NetworkFiles.watched { stamps[path] = FileStamp(of: path) }
+        unitsGroup = NetworkFiles.unitsGroup
+        network.unitsGroup = unitsGroup
         onContainers()
         if described != stamps[ContainerNetwork.containersFolder] { readContainers(&network) }
         if let local = NetworkFiles.records(at: ContainerNetwork.localInstancesFile) {

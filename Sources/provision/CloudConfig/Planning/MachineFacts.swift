@@ -1,5 +1,11 @@
 /// What planning needs to know about a machine or a directory tree.
 package struct MachineFacts: Equatable, Sendable {
+    package enum Installation: Sendable {
+        case image
+        /// The host has services and firewall rules of its own.
+        case debianPackage
+    }
+
     package var hostName = ""
     /// The name in a DHCP lease, which may not have reached the kernel yet.
     package var leasedHostName: String?
@@ -32,8 +38,8 @@ package struct MachineFacts: Equatable, Sendable {
     /// Joining has completed.
     package var hasJoined = false
 
-    /// It runs Martlet's image, and is not a host with the package, which has other services too.
-    package var isImage = false
+    /// Nil for a tree without Martlet.
+    package var installation: Installation?
     /// It has made its cluster's CA itself.
     package var isSelfFounded = false
 
@@ -60,8 +66,6 @@ package struct MachineFacts: Equatable, Sendable {
 /// The files that provisioning shares with the daemons.
 package enum Paths {
     package static let hostName = "/etc/hostname"
-    /// Only the image has it.
-    package static let bootFirewall = "/usr/lib/martlet/boot-firewall"
     package static let hosts = "/etc/hosts"
     package static let environment = "/etc/environment"
     package static let proxy = "/etc/martlet/proxy.env"
@@ -69,6 +73,8 @@ package enum Paths {
     package static let trustedCertificates = "/usr/local/share/ca-certificates"
     package static let rootHome = "/root"
     package static let records = "/var/lib/martlet/provision"
+    /// Exists once a cloud-config has been applied.
+    package static let provisioningState = records + "/state.json"
     /// Lasts until the next boot.
     package static let runtimeRecords = "/run/martlet-cloud-config"
     package static let joinSettings = "/etc/martlet/provision.conf"

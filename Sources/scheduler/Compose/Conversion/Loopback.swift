@@ -1,7 +1,7 @@
 internal import UnitFiles
 
 /// A container has etcd's APIs at 127.0.0.1:4001, unless an annotation says that this port is its own,
-/// as in Docker. The image's hook `container-network` reads that.
+/// as in Docker. The hook `container-network` reads that.
 extension ServiceConverter {
     private static let annotation = "martlet.loopback"
 
