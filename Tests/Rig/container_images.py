@@ -1,6 +1,7 @@
 """A registry on the rig's bridge with test images, and a secure cluster that may pull from it."""
 
 import gzip
+import hashlib
 import json
 import subprocess
 import sys
@@ -33,6 +34,19 @@ def layer(version=""):
     applets = subprocess.run([registry.BUSYBOX, "--list"], capture_output=True, text=True, check=True).stdout.split()
     files = {"app/cgi-bin/db": CGI, "app/version": version.encode(), "bin/printenv": PRINTENV}
     return registry.root_file_system([name for name in applets if name not in ("busybox", "printenv")], files)
+
+
+def image_archive(name, layer, **settings):
+    """In the format of `docker save`."""
+    folder = FOLDER / name.replace(":", "-")
+    folder.mkdir(exist_ok=True)
+    (folder / "layer").write_bytes(layer)
+    layers = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]}
+    config = {"architecture": "amd64", "os": "linux", "config": settings, "rootfs": layers}
+    (folder / "config").write_text(json.dumps(config))
+    (folder / "manifest.json").write_text(json.dumps([{"Config": "config", "RepoTags": [name], "Layers": ["layer"]}]))
+    subprocess.run(["tar", "-cf", "image.tar", "manifest.json", "config", "layer"], cwd=folder, check=True)
+    return folder / "image.tar"
 
 
 def push(name, version="", **settings):

@@ -4,12 +4,12 @@
 tells the copies apart. The image is Tests/Compatibility/file_server.c. `run` is the CLI of one release.
 """
 
-import hashlib
 import json
 import re
 import subprocess
 
 import acme
+from container_images import image_archive
 from nodes import node, until
 from released_disks import FIXTURES
 from releases import FOLDER, query, sh
@@ -54,13 +54,8 @@ def build_image(name, source, files, **settings):
         (folder / "root" / file).write_text(text)
     options = ["-Os", "-static", "-nostdlib", "-fno-stack-protector", "-s", "-Wall", "-Werror"]
     subprocess.run(["cc", *options, "-o", folder / "root" / "serve", FIXTURES / source], check=True)
-    subprocess.run(["tar", "--numeric-owner", "-cf", folder / "layer", "-C", folder / "root", "."], check=True)
-    layers = {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256((folder / "layer").read_bytes()).hexdigest()]}
-    config = {"architecture": "amd64", "os": "linux", "config": settings, "rootfs": layers}
-    (folder / "config").write_text(json.dumps(config))
-    (folder / "manifest.json").write_text(json.dumps([{"Config": "config", "RepoTags": [name], "Layers": ["layer"]}]))
-    subprocess.run(["tar", "-cf", "image.tar", "manifest.json", "config", "layer"], cwd=folder, check=True)
-    return folder / "image.tar"
+    layer = subprocess.check_output(["tar", "--numeric-owner", "-c", "-C", folder / "root", "."])
+    return image_archive(name, layer, **settings)
 
 
 def push(run, version):

@@ -27,6 +27,12 @@ prepare_overlay_root() {
     mask run/systemd/system systemd-firstboot.service
     mkdir -p var/lib/martlet
     mount --bind "$node/state" var/lib/martlet
+    if [[ $mode == root ]]; then
+        # podman's overlays cannot lie on another.
+        mkdir -p "$node/containers" var/lib/containers
+        mount --bind "$node/containers" var/lib/containers
+        configure_podman
+    fi
     # A link among these would lead to the host's file.
     rm -f etc/{fstab,crypttab,hostname,machine-id,hosts}
     touch etc/fstab etc/crypttab
