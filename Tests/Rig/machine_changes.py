@@ -169,9 +169,11 @@ def remains(name):
 
 def replace(old, new):
     assert remains(old)
+    sh(old, "systemd-cat echo a line of an application; journalctl --sync")
     said = operator("machine", "replace", old, host(new), "--yes").stdout
     assert f"'{old}' has left" in said and "It has erased" in said, said
     assert remains(old) == [] and sh(new, f"cat {OWN_FILE}") == "for all"
+    assert "a line of an application" not in sh(old, "journalctl --output=cat")
     assert not sh(old, "podman ps --quiet") and "has erased its keys" in sh(old, "martlet provision status || :")
 
 

@@ -78,6 +78,7 @@ extension Provisioner {
             _ = Subprocess(
                 ["podman", "image", "prune", "--all", "--force"], timeout: Limits.erasure, on: loop)
         }
+        if tree.exists(ContainerNetwork.bootFirewall) { try deleteJournal() }
         try Subprocess(
             ["sync", "--file-system", "/etc", Records.directory], timeout: Limits.erasure, on: loop
         )
@@ -85,6 +86,21 @@ extension Provisioner {
         // Not every disk can discard.
         _ = Subprocess(["fstrim", "/var"], timeout: Limits.erasure, on: loop)
         outcome.changes.append(RemovedMachine.erasure)
+    }
+
+    /// It has the applications' output, and command lines with their variables. Only the image's is ours.
+    private func deleteJournal() throws(Diagnostic) {
+        let sorter = ["martlet-logs.path", "martlet-logs.service"]
+        for words in [
+            ["systemctl", "stop"] + sorter, ["journalctl", "--rotate"],
+            [
+                "find", "/var/log", "-path", "/var/log/journal/*", "-type", "f", "!", "-name",
+                "system.journal", "-delete",
+            ],
+            ["systemctl", "start", sorter[0]],
+        ] {
+            try Subprocess(words, timeout: Limits.erasure, on: loop).check("delete the journal")
+        }
     }
 
     /// What the cloud-config has created, and not everybody may read.
