@@ -267,5 +267,17 @@ def test_a_role_for_one_project_has_the_commands():
     compose(folder, *user, "stop")
 
 
+def test_a_stranger_of_the_same_name_is_not_told_to_remove_the_services():
+    services = {"db": {"command": WAIT, "volumes": ["data:/data"], "stop_grace_period": "0s"}}
+    ours = create("app", services, volumes={"data": None})
+    theirs = FOLDER / "elsewhere" / "app"
+    theirs.mkdir(parents=True)
+    (theirs / "compose.yaml").write_text((ours / "compose.yaml").read_text().replace('"db"', '"cache"'))
+    compose(ours, "up")
+    said = compose(theirs, "up", code=1).stderr
+    assert said.index(str(ours)) < said.index("--remove-orphans"), said
+    compose(ours, "down", "--volumes", "--yes")
+
+
 if __name__ == "__main__":
     main(__doc__, globals(), cluster=TWO_WITH_REGISTRY, cleanup=cleanup)

@@ -223,6 +223,9 @@ def assert_host_is_left_alone():
     node("n1", "podman", "exec", "own", "sh", "-c", probe)
     node("n1", "podman", "network", "create", "mine")
     node("n1", "podman", "run", "--rm", "--network", "mine", "probe:1", "sh", "-c", probe)
+    sh("n1", "podman run --detach --name later --publish 8097:80 probe:1 httpd -f")
+    until("a new container's port is open", lambda: connects(PUBLIC, 8097))
+    node("n1", "podman", "exec", "later", "nc", "-w2", "10.99.0.1", "2222", "-e", "true")
     node("n1", "runuser", "-u", "nobody", "--", "ncat", "-z", METADATA, "80")
     sh("n1", "systemctl stop system-units.slice; systemctl start plain.service")
     until("the unit listens again", lambda: connects_from_n1("10.99.0.1", 6379))
@@ -232,6 +235,8 @@ def assert_host_is_left_alone():
 def test_the_package():
     with ways_in.package(start_hosts_own_services) as cluster:
         deploy_and_ask(cluster, ANSWERS | FOR_COREOS | WITHOUT_SLOTS, assert_host_is_left_alone)
+    assert "martlet-firewall" not in sh("n1", "nft list tables")
+    assert "10.88.0." in sh("n1", "podman run --rm probe:1 ip address")
 
 
 if __name__ == "__main__":

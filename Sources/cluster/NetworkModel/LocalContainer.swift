@@ -40,6 +40,8 @@ package struct LocalContainer: Equatable, Sendable {
     package let networks: UnitNetworks
     package let nameServers: [String]
     package let links: [Link]
+    /// No unit of the cluster has started it, on a host with the package.
+    package let isHostsOwn: Bool
 
     package init?(lines: [String]) {
         guard let unit = lines.first else { return nil }
@@ -48,5 +50,6 @@ package struct LocalContainer: Equatable, Sendable {
         networks = UnitNetworks(lines: rest, namespace: ServiceID.namespace(of: unit))
         nameServers = rest.filter { AddressFamily(address: $0) != nil }
         links = rest.compactMap(Link.init)
+        isHostsOwn = rest.contains("hosts-own")
     }
 }

@@ -32,6 +32,8 @@ package enum ContainerNetwork {
     /// Only the image has it.
     package static let bootFirewall = "/usr/lib/martlet/boot-firewall"
     package static let configFile = "/etc/martlet/network.conf"
+    /// It makes the machine's subnet podman's default network.
+    package static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
     package static let stateFolder = "/var/lib/martlet/network"
     package static let keyFile = stateFolder + "/private-key"
     /// It exists until the daemon has removed all that it has set up.

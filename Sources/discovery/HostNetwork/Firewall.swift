@@ -18,6 +18,8 @@ package struct Firewall: Equatable, Sendable {
     private let range: AddressRange?
     private let guardsClusterOnly: Bool
     private let unitsGroup: UInt?
+    /// The addresses of the host's own containers, whose published ports stay open.
+    private let ownContainers: [String]
 
     private static let memberPorts: [(UInt16, String)] = [
         (2380, "members that join or change their address (TLS)"),
@@ -35,8 +37,9 @@ package struct Firewall: Equatable, Sendable {
     init(
         _ settings: NetworkSettings, unitPorts: [(unit: String, opening: PortOpening)],
         isIngress: Bool, ingressPorts: [IngressPort] = [], hasPeersBehindNAT: Bool = false,
-        machines: [String], range: AddressRange?, unitsGroup: UInt?
+        machines: [String], range: AddressRange?, unitsGroup: UInt?, ownContainers: [String]
     ) {
+        self.ownContainers = ownContainers
         (guardsClusterOnly, self.unitsGroup) = (settings.guardsClusterOnly, unitsGroup)
         let fixed: [(UInt16, String)] =
             [(22, "SSH")] + (settings.isMember ? Firewall.memberPorts : [])
@@ -139,10 +142,15 @@ package struct Firewall: Equatable, Sendable {
             "tcp dport { 2379, 2380, 2385-2390, 4001 } goto close",
             "udp dport \(ContainerNetwork.port) goto close",
         ]
+        let own = ownContainers.compactMap { address in
+            AddressFamily(address: address).map { "\($0.rawValue) daddr \(address) accept" }
+        }
         let bridges = "\"\(ContainerNetwork.bridges)\""
         return Scope(
             input: daemons + limited + (listeners.map { [$0] } ?? []),
-            forward: ["oifname \(bridges) goto close"] + limited.map { "ct status dnat \($0)" },
+            forward: (limited + own).map { "ct status dnat \($0)" } + [
+                "oifname \(bridges) goto close"
+            ],
             metadata: "iifname \(bridges) jump metadata")
     }
 

@@ -135,7 +135,9 @@ package struct HostNetwork: Sendable {
             ingressPorts: plan.ingress?.ports ?? [],
             hasPeersBehindNAT: plan.peers.keys.contains(where: plan.isBehindNAT),
             machines: plan.peers.values.flatMap { [$0.address] + $0.sources },
-            range: tunnel?.range, unitsGroup: settings.guardsClusterOnly ? unitsGroup : nil)
+            range: tunnel?.range, unitsGroup: settings.guardsClusterOnly ? unitsGroup : nil,
+            ownContainers: runningContainers.filter(\.isHostsOwn).flatMap(\.links).flatMap(
+                \.addresses))
     }
 
     private var runningContainers: [LocalContainer] {

@@ -78,7 +78,7 @@ extension Provisioner {
             _ = Subprocess(
                 ["podman", "image", "prune", "--all", "--force"], timeout: Limits.erasure, on: loop)
         }
-        if tree.exists(ContainerNetwork.bootFirewall) { try deleteJournal() }
+        try tree.exists(ContainerNetwork.bootFirewall) ? deleteJournal() : releaseHost()
         try Subprocess(
             ["sync", "--file-system", "/etc", Records.directory], timeout: Limits.erasure, on: loop
         )
@@ -86,6 +86,22 @@ extension Provisioner {
         // Not every disk can discard.
         _ = Subprocess(["fstrim", "/var"], timeout: Limits.erasure, on: loop)
         outcome.changes.append(RemovedMachine.erasure)
+    }
+
+    /// A host with the package gets back podman's default network, and loses the cluster's rules.
+    private func releaseHost() throws(Diagnostic) {
+        guard tree.exists(ContainerNetwork.subnetFile) else { return }
+        let tables = [
+            ContainerNetwork.servicesTable, ContainerNetwork.firewallTable,
+            ContainerNetwork.isolationTable, ContainerNetwork.bridgeTable,
+        ]
+        for words in [
+            ["nft", tables.map { "add table \($0); delete table \($0)" }.joined(separator: "; ")],
+            ["rm", "-f", ContainerNetwork.podmanSettings, ContainerNetwork.subnetFile],
+        ] {
+            try Subprocess(words, timeout: Limits.erasure, on: loop)
+                .check("remove the container network")
+        }
     }
 
     /// It has the applications' output, and command lines with their variables. Only the image's is ours.

@@ -28,7 +28,6 @@ final class NetworkKernel {
     private let loop = Loop()
 
     private static let inputFile = ContainerNetwork.runtimeFolder + "/input"
-    private static let podmanSettings = "/etc/containers/containers.conf.d/60-martlet-network.conf"
     private static let timeout = Instant.Span.seconds(20)
 
     init(on loop: Loop, _ settings: NetworkSettings, _ log: Log) {
@@ -140,7 +139,7 @@ final class NetworkKernel {
         flows.follow(rules.datagrams)
         // These come last, so that a full disk does not keep the rules from changing.
         try keepPodmanNetworks(wanted, network.facts)
-        try keep(NetworkKernel.podmanSettings, wanted.podmanSettings)
+        try keep(ContainerNetwork.podmanSettings, wanted.podmanSettings)
         try keep(ContainerNetwork.lastSubnetFile, wanted.subnet.description)
         try keep(ContainerNetwork.subnetFile, wanted.subnet.description)
         network.subnetInUse = wanted.subnet
@@ -191,7 +190,7 @@ final class NetworkKernel {
 
     /// podman's network stays, as a local bridge for the containers that are on it.
     private func disconnect(_ network: inout HostNetwork) throws {
-        for path in [ContainerNetwork.subnetFile, NetworkKernel.podmanSettings]
+        for path in [ContainerNetwork.subnetFile, ContainerNetwork.podmanSettings]
         where FileStamp(of: path) != nil { try SmallFile.remove(path) }
         network.subnetInUse = nil
         try set(ContainerNetwork.servicesTable, nil)
