@@ -8,7 +8,7 @@ import acme
 import ways_in
 from compose_units import SERVE
 from container_images import image_archive, layer, save
-from image_nodes import main, node, rig, until
+from image_nodes import main, node, rig, slow, until
 from nodes import rig_command
 from releases import FOLDER, sh
 
@@ -192,6 +192,7 @@ def test_cluster_create():
         deploy_and_ask(cluster, ANSWERS)
 
 
+@slow
 def test_cluster_init():
     with ways_in.cluster_init() as cluster:
         deploy_and_ask(cluster, ANSWERS)
@@ -202,6 +203,7 @@ def test_the_bare_image():
         deploy_and_ask(cluster, ANSWERS | FOR_COREOS)
 
 
+@slow
 def test_compose_up():
     with ways_in.compose_up() as cluster:
         deploy_and_ask(cluster, ANSWERS | FOR_COREOS | WITHOUT_SLOTS)

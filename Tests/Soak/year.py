@@ -1,8 +1,8 @@
 """A year of a project on three members with default settings. The tests run in order.
 
-The soak has 200 deployments of 30 services with three rollouts and a staging copy, and the check the first few. After
-each step the replicas are spread, no protection is less than before, no request for the front page has failed, and no
-row is missing.
+The soak has 200 deployments of 30 services with three rollouts and a staging copy, and a run by hand the first few.
+After each step the replicas are spread, no protection is less than before, no request for the front page has failed,
+and no row is missing.
 """
 
 import collections
