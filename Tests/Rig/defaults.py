@@ -192,7 +192,6 @@ def test_cluster_create():
         deploy_and_ask(cluster, ANSWERS)
 
 
-@slow
 def test_cluster_init():
     with ways_in.cluster_init() as cluster:
         deploy_and_ask(cluster, ANSWERS)
